@@ -163,12 +163,8 @@ impl<'a> Contract<'a> {
             let message = self.messages.get(name).unwrap_or_else(|| panic!("{name} is in no file"));
             let mut fields: Vec<_> = message.field.iter().collect();
             fields.sort_by_key(|field| field.number());
-            let _ = writeln!(
-                text,
-                "static {}: Form = Form {{ name: \"{}\", fields: &[",
-                constant_name(name),
-                message.name()
-            );
+            let constant = constant_name(name);
+            let _ = writeln!(text, "static {constant}: Form = Form {{ name: {:?}, fields: &[", message.name());
             for field in fields {
                 let content = match field.r#type() {
                     Type::Group => panic!("{name}.{}: groups are not read", field.name()),
@@ -254,38 +250,30 @@ impl<'a> Contract<'a> {
     }
 }
 
+fn methods_by_path(set: &FileDescriptorSet) -> impl Iterator<Item = (String, &MethodDescriptorProto)> {
+    let services = set.file.iter().flat_map(|file| file.service.iter().map(|service| (file.package(), service)));
+    services.flat_map(|(package, service)| {
+        service.method.iter().map(move |method| (format!("/{package}.{}/{}", service.name(), method.name()), method))
+    })
+}
+
 fn unary_impls(set: &FileDescriptorSet) -> String {
     let mut text = String::new();
-    for file in &set.file {
-        for service in &file.service {
-            // Raft's `PreVote` borrows the request of `Vote`, so only a method's own request can name it.
-            let is_own =
-                |method: &&MethodDescriptorProto| method.input_type().ends_with(&format!(".{}Request", method.name()));
-            for method in service.method.iter().filter(is_own) {
-                if method.client_streaming() || method.server_streaming() {
-                    continue;
-                }
-                let path = format!("/{}.{}/{}", file.package(), service.name(), method.name());
-                let request = rust_path(method.input_type());
-                let response = rust_path(method.output_type());
-                let _ = writeln!(
-                    text,
-                    "impl Unary for {request} {{ const PATH: &'static str = \"{path}\"; type Response = {response}; }}"
-                );
-            }
+    for (path, method) in methods_by_path(set) {
+        // Raft's `PreVote` borrows the request of `Vote`, so only a method's own request can name it.
+        let is_own = method.input_type().ends_with(&format!(".{}Request", method.name()));
+        if is_own && !method.client_streaming() && !method.server_streaming() {
+            let (request, response) = (rust_path(method.input_type()), rust_path(method.output_type()));
+            let items = format!("const PATH: &'static str = {path:?}; type Response = {response};");
+            let _ = writeln!(text, "impl Unary for {request} {{ {items} }}");
         }
     }
     text
 }
 
 fn streaming_methods(set: &FileDescriptorSet) -> String {
-    let mut paths = Vec::new();
-    for file in &set.file {
-        for service in &file.service {
-            let methods = service.method.iter().filter(|method| method.client_streaming());
-            paths.extend(methods.map(|method| format!("/{}.{}/{}", file.package(), service.name(), method.name())));
-        }
-    }
+    let paths =
+        Vec::from_iter(methods_by_path(set).filter(|(_, method)| method.client_streaming()).map(|(path, _)| path));
     format!(
         "/// The paths of the methods whose request is a stream.\npub const STREAMED_REQUESTS: &[&str] = &{paths:?};\n"
     )

@@ -2,20 +2,20 @@
 
 use crate::admin::v1::warning::Scope;
 use crate::admin::v1::{CheckVerdict, Urgency, Warning};
-use crate::public::v1;
+use crate::refusal::received_text;
 use plantao_text::Text;
 
 impl Warning {
     /// Returns what is wrong.
     #[must_use]
     pub fn problem(&self) -> Text {
-        text_or_english(self.what.as_ref(), &self.message)
+        received_text(self.what.as_ref(), &self.message)
     }
 
     /// Returns what to do.
     #[must_use]
     pub fn fix(&self) -> Text {
-        text_or_english(self.remedy.as_ref(), &self.help)
+        received_text(self.remedy.as_ref(), &self.help)
     }
 
     /// Returns the name of the node that the sentence calls "this node". Other sentences name their subject themselves.
@@ -93,14 +93,6 @@ impl Warning {
         let is_same_claim = !self.claim.is_empty() && self.claim == other.claim && !self.is_symptom;
         let is_indirect = !other.is_reported_by_subject(node) && self.is_reported_by_subject(other.node_id);
         self.node_id == other.node_id && (self.id == other.id || (is_indirect && is_same_claim))
-    }
-}
-
-fn text_or_english(text: Option<&v1::Text>, english: &str) -> Text {
-    let english = english.to_owned();
-    match text {
-        Some(text) => Text::Received { text: Box::new(text.into()), english },
-        None => Text::Literal(english),
     }
 }
 

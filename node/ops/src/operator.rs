@@ -1,8 +1,9 @@
-//! Proposes an operator's request on behalf of an admin service.
+//! Authorizes the callers of the operations services, and proposes an operator's request.
 
-use plantao_node_clinic::pipeline::{Error, Requests};
+use plantao_node_clinic::calls::Calls;
+use plantao_node_clinic::pipeline::{Caller, Error, Requests};
 use plantao_node_raft::transport::peer_identity;
-use plantao_node_rules::{Actor, Command, Outcome};
+use plantao_node_rules::{Actor, Command, Outcome, Role};
 use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc::admin::Reply;
 use tonic::{Code, Request};
@@ -24,4 +25,14 @@ pub(crate) async fn propose_for_operator<T>(
         Outcome::Rejected(no) => Err(refusal_status(Code::FailedPrecondition, &no, no.code()).into()),
         _ => Ok(()),
     }
+}
+
+/// Identifies the caller in one of its roles that `is_allowed` accepts, and refuses a caller without such a role.
+pub(crate) async fn authorize_role(
+    requests: &Requests,
+    caller: &Caller,
+    is_allowed: fn(Role) -> bool,
+) -> Result<Actor, Error> {
+    let actor = requests.actor_in_role(&Calls::new(requests).identify_caller(caller).await?, is_allowed)?;
+    if is_allowed(actor.role) { Ok(actor) } else { Err(Error::Denied) }
 }

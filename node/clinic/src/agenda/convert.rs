@@ -3,10 +3,11 @@
 use super::days::AgendaDays;
 use super::vacancies::{FreeRoom, VacancyQuery};
 use crate::grpc::convert::{
-    ApiResult, appointment_id, encode_page_token, id_to_wire, invalid, parse_optional, parse_page_token,
-    parse_time_after_1970, patient_id, practitioner_id, room_id, unit_id,
+    ApiResult, appointment_id, encode_page_token, gaps_to_wire, id_to_wire, invalid, parse_optional, parse_page_token,
+    parse_time, parse_time_after_1970, patient_id, practitioner_id, resource_to_wire, room_id, unit_id,
 };
 use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_single_line_text};
+use crate::map_variants;
 use crate::pipeline::booking_details::{TEXT_CHARS_MAX, TEXT_NAMES};
 use crate::pipeline::{Draft, Requests};
 use bytes::Bytes;
@@ -15,8 +16,8 @@ use plantao_node_rules::clinic::agenda::{
 };
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::model::outcome::Resource;
-use plantao_node_rules::rows::{AgendaCursor, AgendaOwner};
-use plantao_node_rules::{AppointmentId, ClusterTime, Command, Interval, Sealed, command, rows};
+use plantao_node_rules::rows::{AgendaCursor, AgendaOwner, AppointmentRow};
+use plantao_node_rules::{AppointmentId, ClusterTime, Command, Interval, Sealed, command};
 use plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
@@ -25,7 +26,7 @@ pub(crate) fn parse_agenda_cursor(token: &[u8]) -> ApiResult<Option<AgendaCursor
     Ok(parse_page_token(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
 }
 
-pub(crate) fn agenda_page_token((id, row): &(AppointmentId, rows::AppointmentRow)) -> Bytes {
+pub(crate) fn agenda_page_token((id, row): &(AppointmentId, AppointmentRow)) -> Bytes {
     encode_page_token(row.slot.interval.start, id.as_bytes())
 }
 
@@ -43,11 +44,7 @@ pub(crate) fn parse_slot(slot: Option<&v1::Slot>) -> ApiResult<Slot> {
 }
 
 pub(crate) fn parse_encaixe_reason(text: &str) -> ApiResult<Option<String>> {
-    if text.is_empty() {
-        Ok(None)
-    } else {
-        check_single_line_text("encaixe_reason", text, 1, REASON_CHARS_MAX).map(Some)
-    }
+    (!text.is_empty()).then(|| check_single_line_text("encaixe_reason", text, 1, REASON_CHARS_MAX)).transpose()
 }
 
 pub(crate) fn book_draft(request: &v1::BookRequest) -> ApiResult<Draft> {
@@ -71,14 +68,9 @@ pub(crate) fn move_draft(request: &v1::MoveAppointmentRequest) -> ApiResult<Draf
 
 pub(crate) fn parse_state(state: i32) -> ApiResult<command::AppointmentState> {
     use plantao_proto::public::v1::AppointmentState as Wire;
-    Ok(match Wire::try_from(state) {
-        Ok(Wire::Booked) => command::AppointmentState::Booked,
-        Ok(Wire::Arrived) => command::AppointmentState::Arrived,
-        Ok(Wire::Closed) => command::AppointmentState::Closed,
-        Ok(Wire::Cancelled) => command::AppointmentState::Cancelled,
-        Ok(Wire::NoShow) => command::AppointmentState::NoShow,
-        Ok(Wire::Unspecified) | Err(_) => return invalid("state", Phrase("service-not-state-version-knows")),
-    })
+    let state = Wire::try_from(state).unwrap_or_default();
+    Ok(map_variants!(state, Wire => command::AppointmentState { Booked, Arrived, Closed, Cancelled, NoShow },
+        Wire::Unspecified => return invalid("state", Phrase("service-not-state-version-knows"))))
 }
 
 pub(crate) fn state_change_draft(request: &v1::ChangeAppointmentStateRequest) -> ApiResult<Draft> {
@@ -96,28 +88,19 @@ pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> ApiResul
     let id = appointment_id("appointment_id", &request.appointment_id)?;
     let seen_version = request.seen_version;
     let text_draft = |kind: TextKind, text: &str| {
-        check_single_line_text(TEXT_NAMES[kind], text, 0, TEXT_CHARS_MAX).map(|text| Draft::BookingText {
-            id,
-            seen_version,
-            text,
-            kind,
-        })
+        let text = check_single_line_text(TEXT_NAMES[kind], text, 0, TEXT_CHARS_MAX)?;
+        Ok(Draft::BookingText { id, seen_version, text, kind })
     };
     match &request.amendment {
         None => invalid("amendment", Phrase("request-missing")),
         Some(Wire::Service(text)) => text_draft(TextKind::Service, text),
-        Some(Wire::Document(bytes)) => Ok(Draft::BookingDocument {
-            id,
-            seen_version,
-            document: check_document("document", bytes, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
-        }),
+        Some(Wire::Document(bytes)) => {
+            let document = check_document("document", bytes, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?;
+            Ok(Draft::BookingDocument { id, seen_version, document })
+        }
         Some(Wire::Confirmed(is_confirmed)) => {
-            let amend = AmendAppointment {
-                appointment: id,
-                seen_version,
-                amendment: BookingAmendment::Confirmed(*is_confirmed),
-            };
-            Ok(Draft::Plain(Command::AmendAppointment(amend)))
+            let amendment = BookingAmendment::Confirmed(*is_confirmed);
+            Ok(Draft::Plain(Command::AmendAppointment(AmendAppointment { appointment: id, seen_version, amendment })))
         }
     }
 }
@@ -146,13 +129,7 @@ impl_from_texts!(v1::Appointment, v1::AgendaItem, v1::AppointmentVersion, v1::Ea
 
 pub(crate) fn state_to_wire(state: command::AppointmentState) -> v1::AppointmentState {
     use plantao_node_rules::command::AppointmentState as State;
-    match state {
-        State::Booked => v1::AppointmentState::Booked,
-        State::Arrived => v1::AppointmentState::Arrived,
-        State::Closed => v1::AppointmentState::Closed,
-        State::Cancelled => v1::AppointmentState::Cancelled,
-        State::NoShow => v1::AppointmentState::NoShow,
-    }
+    map_variants!(state, State => v1::AppointmentState { Booked, Arrived, Closed, Cancelled, NoShow })
 }
 
 pub(crate) fn slot_to_wire(slot: &Slot) -> v1::Slot {
@@ -166,18 +143,14 @@ pub(crate) fn slot_to_wire(slot: &Slot) -> v1::Slot {
 }
 
 /// Converts a booking without its document and its texts.
-pub(crate) fn appointment_to_wire(
-    requests: &Requests,
-    id: AppointmentId,
-    row: &rows::AppointmentRow,
-) -> v1::Appointment {
+pub(crate) fn appointment_to_wire(requests: &Requests, id: AppointmentId, row: &AppointmentRow) -> v1::Appointment {
     appointment_with_content(requests, id, row, Vec::new(), BookingTexts::default())
 }
 
 pub(crate) fn appointment_with_content(
     requests: &Requests,
     id: AppointmentId,
-    row: &rows::AppointmentRow,
+    row: &AppointmentRow,
     document: Vec<u8>,
     texts: BookingTexts,
 ) -> v1::Appointment {
@@ -213,25 +186,18 @@ pub(crate) fn parse_vacancy_query(request: &v1::FindFreeTimesRequest) -> ApiResu
         slot: parse_slot(wanted.as_ref())?,
         patient: parse_optional(&request.patient_id, |id| patient_id("patient_id", id))?,
         moved: parse_optional(&request.appointment_id, |id| appointment_id("appointment_id", id))?,
-        hours: Interval {
-            start: crate::grpc::convert::parse_time("from_ms", request.from_ms)?,
-            end: crate::grpc::convert::parse_time("to_ms", request.to_ms)?,
-        },
+        hours: Interval { start: parse_time("from_ms", request.from_ms)?, end: parse_time("to_ms", request.to_ms)? },
     })
 }
 
-pub(crate) fn free_times_to_wire(
-    rooms: Vec<FreeRoom>,
-    own: Option<Slot>,
-    as_of: Option<v1::AsOf>,
-) -> v1::FindFreeTimesResponse {
+pub(crate) fn free_times_to_wire(rooms: Vec<FreeRoom>, own: Option<Slot>) -> v1::FindFreeTimesResponse {
     let rooms = rooms.into_iter().map(|FreeRoom { room, starts, obstacle }| v1::FreeRoom {
         room_id: id_to_wire(room.as_bytes()),
         starts_ms: starts.into_iter().map(ClusterTime::millis).collect(),
-        busy: obstacle.map_or(0, |it| crate::grpc::convert::resource_to_wire(it.resource).kind),
+        busy: obstacle.map_or(0, |it| resource_to_wire(it.resource).kind),
         holder_id: obstacle.map(|it| id_to_wire(it.holder.as_bytes())).unwrap_or_default(),
     });
-    v1::FindFreeTimesResponse { as_of, rooms: rooms.collect(), own: own.as_ref().map(slot_to_wire) }
+    v1::FindFreeTimesResponse { as_of: None, rooms: rooms.collect(), own: own.as_ref().map(slot_to_wire) }
 }
 
 pub(crate) fn parse_block(block: Option<&v1::Block>) -> ApiResult<(Resource, Interval, String)> {
@@ -242,10 +208,7 @@ pub(crate) fn parse_block(block: Option<&v1::Block>) -> ApiResult<(Resource, Int
         v1::ResourceKind::Room => Resource::Room(room_id("block.resource", &resource.id)?),
         _ => return invalid("block.resource", Phrase("request-missing")),
     };
-    let during = Interval {
-        start: crate::grpc::convert::parse_time("block.start_ms", start_ms)?,
-        end: crate::grpc::convert::parse_time("block.end_ms", end_ms)?,
-    };
+    let during = Interval { start: parse_time("block.start_ms", start_ms)?, end: parse_time("block.end_ms", end_ms)? };
     Ok((resource, during, check_single_line_text("block.reason", &reason, 0, 80)?))
 }
 
@@ -258,11 +221,8 @@ pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> ApiResult<Draft> {
     Ok(Draft::Block(blocking, reason))
 }
 
-pub(crate) fn days_to_wire(
-    requests: &Requests,
-    AgendaDays { bookings, imported_encaixes, patients, blocks, has_more, gaps }: AgendaDays,
-    as_of: Option<v1::AsOf>,
-) -> v1::OpenAgendaResponse {
+pub(crate) fn days_to_wire(requests: &Requests, days: AgendaDays, as_of: Option<v1::AsOf>) -> v1::OpenAgendaResponse {
+    let AgendaDays { bookings, imported_encaixes, patients, blocks, has_more, gaps } = days;
     let items = bookings.into_iter().map(|((id, row), texts, arrived_at)| {
         let contact = patients.get(&row.patient).cloned().unwrap_or_default();
         v1::AgendaItem {
@@ -275,19 +235,14 @@ pub(crate) fn days_to_wire(
             ..v1::AgendaItem::from_texts(texts)
         }
     });
-    v1::OpenAgendaResponse {
-        as_of,
-        items: items.collect(),
-        blocks: self::blocks_to_wire(blocks),
-        more: has_more,
-        gaps: crate::grpc::convert::gaps_to_wire(gaps),
-    }
+    let blocks = blocks_to_wire(blocks);
+    v1::OpenAgendaResponse { as_of, items: items.collect(), blocks, more: has_more, gaps: gaps_to_wire(gaps) }
 }
 
 pub(crate) fn blocks_to_wire(blocks: Vec<(Resource, Block, String)>) -> Vec<v1::Block> {
     let blocks = blocks.into_iter().map(|(resource, Block { id, during, .. }, reason)| v1::Block {
         id: id_to_wire(id.as_bytes()),
-        resource: Some(crate::grpc::convert::resource_to_wire(resource)),
+        resource: Some(resource_to_wire(resource)),
         start_ms: during.start.millis(),
         end_ms: during.end.millis(),
         reason,

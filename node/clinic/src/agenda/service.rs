@@ -15,6 +15,7 @@ impl rpc::public::AgendaService for PublicServices {
         amend_appointment: AmendAppointmentRequest => convert::amendment_draft;
         block_time: BlockTimeRequest => convert::block_draft;
     }
+
     async fn get_appointment(&self, request: call::GetAppointment) -> Reply<v1::GetAppointmentResponse> {
         let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
         let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id)?;
@@ -50,7 +51,7 @@ impl rpc::public::AgendaService for PublicServices {
         let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
         let wish = convert::parse_vacancy_query(request.get_ref())?;
         let (rooms, own) = Agenda::new(&requests).find_free_times(&actor, wish).await?;
-        Ok(convert::free_times_to_wire(rooms, own, as_of))
+        Ok(v1::FindFreeTimesResponse { as_of, ..convert::free_times_to_wire(rooms, own) })
     }
 
     async fn list_blocked_bookings(

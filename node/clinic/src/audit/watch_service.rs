@@ -39,13 +39,8 @@ impl rpc::public::ChangeService for PublicServices {
         let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
         let (sender, stream) = mpsc::channel(64);
         let changes_watch = Audit::new(&self.requests).start_watch(actor, unit, modules, from_index);
-        let watcher = WatchTask {
-            who,
-            requests: self.requests.clone(),
-            changes_watch,
-            sender,
-            stopping: self.watches.stopping.clone(),
-        };
+        let stopping = self.watches.stopping.clone();
+        let watcher = WatchTask { who, requests: self.requests.clone(), changes_watch, sender, stopping };
         work::spawn(watcher.run(from_index));
         // The stream holds the watch's slot, so the slot stays taken while events are queued, even after the watcher task has
         // ended.

@@ -2,6 +2,7 @@
 
 use crate::agenda;
 use crate::batches::write::BatchDraft;
+use crate::grpc::convert::invalid;
 use crate::imports::convert::put_booking_draft;
 use crate::patients;
 use crate::pipeline::Error;
@@ -18,24 +19,21 @@ const _: () = assert!(limits::BATCH_BYTES_MAX == plantao_node_rules::codec::ENTR
 /// Parses the batch's mode. Also checks the batch's size, as far as that is known before encryption.
 pub(super) fn parse_grouping(request: &v1::WriteBatchRequest) -> Result<BatchGrouping, Error> {
     if !(1..=Batch::PARTS_MAX).contains(&request.writes.len()) {
-        return Err(Error::Invalid { field: "writes", why: Phrase("service-must-1-to-256") });
+        return invalid("writes", Phrase("service-must-1-to-256"));
     }
     if prost::Message::encoded_len(request) > limits::BATCH_BYTES_MAX {
-        return Err(Error::Invalid { field: "writes", why: Phrase("request-too-large-for-one-log-entry") });
+        return invalid("writes", Phrase("request-too-large-for-one-log-entry"));
     }
     match request.mode() {
         BatchMode::Each => Ok(BatchGrouping::Each),
         BatchMode::AllOrNothing => Ok(BatchGrouping::AllOrNothing),
-        BatchMode::Unspecified => Err(Error::Invalid { field: "mode", why: Phrase("request-missing") }),
+        BatchMode::Unspecified => invalid("mode", Phrase("request-missing")),
     }
 }
 
 pub(super) fn parse_batch_write(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
-    let (header, draft) = match write
-        .write
-        .as_ref()
-        .ok_or(Error::Invalid { field: "write", why: Phrase("request-missing") })?
-    {
+    let Some(write) = &write.write else { return invalid("write", Phrase("request-missing")) };
+    let (header, draft) = match write {
         Write::RegisterPatient(request) => (&request.header, patients::convert::patient_draft(request)?),
         Write::AmendPatient(request) => (&request.header, patients::convert::amend_patient_draft(request)?),
         Write::Book(request) => (&request.header, agenda::convert::book_draft(request)?),
@@ -56,5 +54,5 @@ pub(super) fn parse_batch_write(write: &v1::BatchWrite) -> Result<BatchDraft, Er
 
 /// Rejects a write with its own header, because the client would wrongly rely on that request id for a retry.
 fn refuse_per_write_header(header: Option<&v1::RequestHeader>, draft: BatchDraft) -> Result<BatchDraft, Error> {
-    header.map_or(Ok(draft), |_| Err(Error::Invalid { field: "header", why: Phrase("service-belongs-to-batch") }))
+    header.map_or(Ok(draft), |_| invalid("header", Phrase("service-belongs-to-batch")))
 }

@@ -3,7 +3,7 @@
 use super::Batches;
 use crate::batches::write::BatchDraft;
 use crate::drafts::Drafts;
-use crate::grpc::{PublicServices, caller_allowing_token, convert, to_status};
+use crate::grpc::{PublicServices, caller_allowing_token, convert, header_of, to_status};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use plantao_proto::rpc::public::{Reply, call};
@@ -14,7 +14,7 @@ impl rpc::public::BatchService for PublicServices {
     async fn write_batch(&self, request: call::WriteBatch) -> Reply<v1::WriteBatchResponse> {
         let caller = caller_allowing_token(&request)?;
         let message = request.get_ref();
-        let header = convert::parse_header(message.header.as_ref(), self.requests.clock().now())?;
+        let header = header_of(&self.requests, message)?;
         let grouping = super::convert::parse_grouping(message)?;
         let draft = |(number, write)| {
             super::convert::parse_batch_write(write).map_err(|error| with_write_position(number, &to_status(error)))

@@ -5,7 +5,7 @@ use crate::grpc::convert::{ApiResult, id_to_wire, invalid, practitioner_id, room
 use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_single_line_text};
 use crate::pipeline::content::former_names::FormerNames;
 use crate::pipeline::{DirectoryContent, Draft};
-use plantao_node_rules::clinic::directory::DirectoryEntryId;
+use plantao_node_rules::clinic::directory::{DirectoryEntryId, SetUnitZone};
 use plantao_node_rules::clinic::retirement::Retire;
 use plantao_node_rules::{ClusterTime, Command, PractitionerId, RoomId, UnitId, View, rows};
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
@@ -58,10 +58,8 @@ fn parse_entry_id(kind: v1::EntryKind, id: &[u8]) -> ApiResult<DirectoryEntryId>
 }
 
 pub(crate) fn rename_draft(request: &v1::RenameEntryRequest) -> ApiResult<Draft> {
-    Ok(Draft::Rename(
-        parse_entry_id(request.kind(), &request.id)?,
-        check_single_line_text("name", &request.name, 1, NAME_CHARS_MAX)?,
-    ))
+    let entry = parse_entry_id(request.kind(), &request.id)?;
+    Ok(Draft::Rename(entry, check_single_line_text("name", &request.name, 1, NAME_CHARS_MAX)?))
 }
 
 pub(crate) fn retire_draft(request: &v1::RetireEntryRequest) -> ApiResult<Draft> {
@@ -89,9 +87,8 @@ pub(crate) fn unit_to_wire(id: UnitId, row: &rows::UnitRow, content: DirectoryCo
     }
 }
 
-pub(crate) fn practitioner_to_wire(
-    UnitResource { id, unit, content, retired_at }: UnitResource<PractitionerId>,
-) -> v1::Practitioner {
+pub(crate) fn practitioner_to_wire(entry: UnitResource<PractitionerId>) -> v1::Practitioner {
+    let UnitResource { id, unit, content, retired_at } = entry;
     v1::Practitioner {
         id: id_to_wire(id.as_bytes()),
         unit_id: id_to_wire(unit.as_bytes()),
@@ -121,10 +118,7 @@ pub(crate) fn zone_draft(request: &v1::SetUnitZoneRequest) -> ApiResult<Draft> {
     if jiff::tz::TimeZone::get(&name).is_err() {
         return invalid("zone.name", Phrase("service-not-valid-time-zone-such"));
     }
-    Ok(Draft::Plain(Command::SetUnitZone(plantao_node_rules::clinic::directory::SetUnitZone(
-        unit_id("zone.unit_id", &unit)?,
-        name,
-    ))))
+    Ok(Draft::Plain(Command::SetUnitZone(SetUnitZone(unit_id("zone.unit_id", &unit)?, name))))
 }
 
 pub(crate) fn unit_zones_to_wire(view: &dyn View, units: impl Iterator<Item = UnitId>) -> ApiResult<Vec<v1::UnitZone>> {

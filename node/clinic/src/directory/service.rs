@@ -16,6 +16,7 @@ impl rpc::public::DirectoryService for PublicServices {
         rename_entry: RenameEntryRequest => convert::rename_draft;
         retire_entry: RetireEntryRequest => convert::retire_draft;
     }
+
     async fn list_units(&self, request: call::ListUnits) -> Reply<v1::ListUnitsResponse> {
         let (actor, as_of) = self.begin_read_allowing_token(&request).await?;
         let (size, token) = common::parse_page(request.get_ref().page.as_ref())?;

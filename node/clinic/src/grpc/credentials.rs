@@ -37,17 +37,13 @@ pub(crate) fn parse_caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Resul
         Some(Ok(import)) => Some(import),
         Some(Err(_)) => return invalid(plantao_proto::imports::KEY, Phrase("service-not-valid-uuid")),
     };
-    Ok(Caller {
-        import,
-        leaf: peer.leaf.clone(),
-        person,
-        unit: text(UNIT_KEY).filter(|unit| !unit.is_empty()).map(str::to_owned),
-        accepts_provisional: match text(provisional::KEY) {
-            None => false,
-            Some(provisional::OPT_IN) => import.is_none(),
-            Some(_) => return invalid(provisional::KEY, Phrase("service-must-1")),
-        },
-    })
+    let accepts_provisional = match text(provisional::KEY) {
+        None => false,
+        Some(provisional::OPT_IN) => import.is_none(),
+        Some(_) => return invalid(provisional::KEY, Phrase("service-must-1")),
+    };
+    let unit = text(UNIT_KEY).filter(|unit| !unit.is_empty()).map(str::to_owned);
+    Ok(Caller { leaf: peer.leaf.clone(), person, unit, accepts_provisional, import })
 }
 
 pub(crate) fn secret_digest(secret: &str) -> Result<Tag, Error> {
@@ -58,10 +54,7 @@ pub(crate) fn secret_digest(secret: &str) -> Result<Tag, Error> {
 }
 
 pub fn parse_token(text: &str) -> Result<SecretToken, Error> {
-    let parts = text.split_once('.');
-    parts
-        .and_then(|(person, secret)| {
-            Some(SecretToken { person: person.parse().ok()?, digest: secret_digest(secret).ok()? })
-        })
-        .ok_or(Error::NoSession)
+    let (person, secret) = text.split_once('.').ok_or(Error::NoSession)?;
+    let person = person.parse().map_err(|_| Error::NoSession)?;
+    Ok(SecretToken { person, digest: secret_digest(secret).map_err(|_| Error::NoSession)? })
 }

@@ -1,15 +1,12 @@
 //! Validates the length and the characters of user input. The API checks each value once, and the layers below trust
 //! it.
 
+use super::convert::invalid;
 use crate::pipeline::Error;
 use plantao_text::Phrase;
 
 pub(crate) const NAME_CHARS_MAX: usize = 300;
 pub(crate) const REASON_CHARS_MAX: usize = 500;
-
-fn invalid(field: &'static str, why: Phrase) -> Error {
-    Error::Invalid { field, why }
-}
 
 /// Whether `c` could make one text look like another: control characters, direction marks and zero-width characters.
 fn is_control_or_invisible(c: char) -> bool {
@@ -21,13 +18,13 @@ fn is_control_or_invisible(c: char) -> bool {
 pub fn check_single_line_text(field: &'static str, text: &str, min: usize, max: usize) -> Result<String, Error> {
     let chars = text.chars().count();
     if chars < min || (min > 0 && text.trim().is_empty()) {
-        return Err(invalid(field, Phrase("service-must-not-empty")));
+        return invalid(field, Phrase("service-must-not-empty"));
     }
     if chars > max {
-        return Err(invalid(field, Phrase("service-too-long")));
+        return invalid(field, Phrase("service-too-long"));
     }
     if text.chars().any(is_control_or_invisible) {
-        return Err(invalid(field, Phrase("service-control-direction-or-zero-width")));
+        return invalid(field, Phrase("service-control-direction-or-zero-width"));
     }
     Ok(text.to_string())
 }
@@ -35,10 +32,10 @@ pub fn check_single_line_text(field: &'static str, text: &str, min: usize, max: 
 /// Validates a document of `min` to `max` bytes.
 pub(crate) fn check_document(field: &'static str, bytes: &[u8], min: usize, max: usize) -> Result<Vec<u8>, Error> {
     if bytes.len() < min {
-        return Err(invalid(field, Phrase("service-must-not-empty")));
+        return invalid(field, Phrase("service-must-not-empty"));
     }
     if bytes.len() > max {
-        return Err(invalid(field, Phrase("service-too-large")));
+        return invalid(field, Phrase("service-too-large"));
     }
     Ok(bytes.to_vec())
 }
@@ -49,7 +46,7 @@ pub(crate) fn parse_cpf(field: &'static str, text: &str) -> Result<String, Error
         return Ok(String::new());
     }
     if text.len() > 20 || !text.chars().all(|c| c.is_ascii_digit() || matches!(c, '.' | '-' | ' ')) {
-        return Err(invalid(field, Phrase("service-not-valid-cpf-needs-11-digits")));
+        return invalid(field, Phrase("service-not-valid-cpf-needs-11-digits"));
     }
     let digits: Vec<u32> = text.chars().filter_map(|c| c.to_digit(10)).collect();
     let check = |count: usize| {
@@ -58,7 +55,7 @@ pub(crate) fn parse_cpf(field: &'static str, text: &str) -> Result<String, Error
     };
     let repeated = digits.windows(2).all(|pair| pair.first() == pair.last());
     if digits.len() != 11 || repeated || digits.get(9) != Some(&check(9)) || digits.get(10) != Some(&check(10)) {
-        return Err(invalid(field, Phrase("service-not-valid-cpf")));
+        return invalid(field, Phrase("service-not-valid-cpf"));
     }
     Ok(digits.iter().filter_map(|d| char::from_digit(*d, 10)).collect())
 }
@@ -77,7 +74,7 @@ pub(crate) fn parse_phone(field: &'static str, text: &str) -> Result<String, Err
         text.len() <= 32 && text.chars().all(|c| c.is_ascii_digit() || matches!(c, '+' | '-' | '(' | ')' | ' ' | '.'));
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
     if !fits || !(8..=15).contains(&digits.len()) {
-        return Err(invalid(field, Phrase("service-not-valid-telephone-number")));
+        return invalid(field, Phrase("service-not-valid-telephone-number"));
     }
     Ok(digits)
 }
@@ -91,7 +88,7 @@ pub(crate) fn parse_date(field: &'static str, text: &str) -> Result<String, Erro
     let valid = text
         .parse::<jiff::civil::Date>()
         .is_ok_and(|day| (1900..=2200).contains(&day.year()) && day.to_string() == text);
-    if valid { Ok(text.to_string()) } else { Err(invalid(field, Phrase("service-not-valid-date-of-form"))) }
+    if valid { Ok(text.to_string()) } else { invalid(field, Phrase("service-not-valid-date-of-form")) }
 }
 
 #[cfg(test)]

@@ -9,14 +9,15 @@ use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_single_line_te
 use crate::images::{
     CopyReport, Error, ErrorClass, FinishResult, ImageReader, ImageVariant, NewUpload, UploadProgress,
 };
+use crate::map_variants;
 use crate::pipeline;
 use crate::pipeline::{ImageContent, ReadPosition};
 use bytes::Bytes;
+use plantao_node_rules::NodeId;
 use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkHolders, CopyCounts, ImageStatus, MediaType, NewImage};
 use plantao_node_rules::command::Sealed;
 use plantao_node_rules::rows::{ImageCursor, ImageRow, UploadState};
-pub(super) use plantao_node_rules::{Actor, NodeId, UploadId};
-use plantao_node_rules::{AppointmentId, ImageId, ImportId, View};
+use plantao_node_rules::{ImageId, ImportId, View};
 use plantao_node_store::chunks::content_type::ContentType;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
@@ -43,48 +44,21 @@ pub fn error_to_status(error: &Error) -> Status {
     refusal_status(grpc, error, error.code())
 }
 
-const MEDIA_TYPES: [(MediaType, v1::MediaType); 8] = [
-    (MediaType::Jpeg, v1::MediaType::Jpeg),
-    (MediaType::Png, v1::MediaType::Png),
-    (MediaType::Dicom, v1::MediaType::Dicom),
-    (MediaType::Webp, v1::MediaType::Webp),
-    (MediaType::Heic, v1::MediaType::Heic),
-    (MediaType::Tiff, v1::MediaType::Tiff),
-    (MediaType::Bmp, v1::MediaType::Bmp),
-    (MediaType::Document, v1::MediaType::Document),
-];
-
-fn parse_media_type(value: i32) -> ApiResult<MediaType> {
-    let wanted = v1::MediaType::try_from(value).ok();
-    match MEDIA_TYPES.iter().find(|(_, wire)| Some(*wire) == wanted) {
-        Some((ours, _)) => Ok(*ours),
-        None => invalid("media_type", Phrase("service-not-supported-image-type")),
-    }
+fn parse_media_type(wire: v1::MediaType) -> ApiResult<MediaType> {
+    Ok(map_variants!(wire, v1::MediaType => MediaType { Jpeg, Png, Dicom, Webp, Heic, Tiff, Bmp, Document },
+        _ => return invalid("media_type", Phrase("service-not-supported-image-type"))))
 }
 
 fn media_type_to_wire(media_type: MediaType) -> i32 {
-    MEDIA_TYPES.iter().find(|(ours, _)| *ours == media_type).map_or(0, |(_, wire)| (*wire).into())
+    map_variants!(media_type, MediaType => v1::MediaType { Jpeg, Png, Dicom, Webp, Heic, Tiff, Bmp, Document }).into()
 }
 
 fn content_type_to_wire(kind: ContentType) -> i32 {
-    match kind {
-        ContentType::Jpeg => v1::MediaType::Jpeg,
-        ContentType::Png => v1::MediaType::Png,
-        ContentType::Dicom => v1::MediaType::Dicom,
-        ContentType::Webp => v1::MediaType::Webp,
-        ContentType::Heic => v1::MediaType::Heic,
-        ContentType::Tiff => v1::MediaType::Tiff,
-        ContentType::Bmp => v1::MediaType::Bmp,
-        ContentType::Document => v1::MediaType::Document,
-    }
-    .into()
+    map_variants!(kind, ContentType => v1::MediaType { Jpeg, Png, Dicom, Webp, Heic, Tiff, Bmp, Document }).into()
 }
 
 pub(super) fn parse_sha256(field: &'static str, bytes: &[u8]) -> ApiResult<[u8; 32]> {
-    match bytes.try_into() {
-        Ok(digest) => Ok(digest),
-        Err(_) => invalid(field, Phrase("service-must-32-bytes")),
-    }
+    bytes.try_into().or_else(|_| invalid(field, Phrase("service-must-32-bytes")))
 }
 
 pub(crate) fn parse_new_upload(request: &v1::BeginUploadRequest, import: Option<ImportId>) -> ApiResult<NewUpload> {
@@ -114,25 +88,13 @@ pub(crate) fn parse_new_upload(request: &v1::BeginUploadRequest, import: Option<
         visit,
         consent: has_consent.then(|| consent_id("consent_id", &request.consent_id)).transpose()?,
         kind: request.kind.clone(),
-        media_type: parse_media_type(request.media_type)?,
+        media_type: parse_media_type(request.media_type())?,
         bytes: request.bytes,
         taken_at: parse_time("taken_ms", request.taken_ms)?,
         content: Sealed::default(),
         tokens: None,
     };
     Ok(NewUpload { upload: upload_id("upload_id", &request.upload_id)?, image, content })
-}
-
-pub(super) fn parse_upload_id(bytes: &[u8]) -> ApiResult<UploadId> {
-    upload_id("upload_id", bytes)
-}
-
-pub(super) fn parse_image_id(bytes: &[u8]) -> ApiResult<ImageId> {
-    image_id("image_id", bytes)
-}
-
-pub(super) fn parse_patient_id(bytes: &[u8]) -> ApiResult<plantao_node_rules::PatientId> {
-    patient_id("patient_id", bytes)
 }
 
 pub(super) fn parse_variant(value: i32) -> ApiResult<ImageVariant> {
@@ -220,7 +182,7 @@ pub(crate) fn image_to_wire(
         ImageStatus::Replicated => v1::ImageStatus::Replicated,
         ImageStatus::Protected => v1::ImageStatus::Protected,
     };
-    let visit_id = row.visit.as_ref().map(|visit: &AppointmentId| id_to_wire(visit.as_bytes())).unwrap_or_default();
+
     Ok(v1::Image {
         id: id_to_wire(id.as_bytes()),
         provisional: row.is_in_outbox(),
@@ -230,7 +192,7 @@ pub(crate) fn image_to_wire(
         upload_id: id_to_wire(row.upload.as_bytes()),
         patient_id: row.patient.map(|patient| id_to_wire(patient.as_bytes())).unwrap_or_default(),
         unit_id: id_to_wire(row.unit.as_bytes()),
-        visit_id,
+        visit_id: row.visit.map(|visit| id_to_wire(visit.as_bytes())).unwrap_or_default(),
         consent_id: row.consent.map(|consent| id_to_wire(consent.as_bytes())).unwrap_or_default(),
         kind: row.kind.clone(),
         media_type: media_type_to_wire(row.media_type),
@@ -289,12 +251,10 @@ pub(crate) fn detailed_image_to_wire(
     content: Option<&ImageContent>,
     requests: &pipeline::Requests,
 ) -> ApiResult<v1::Image> {
+    let replacement = SearchTokens::new(requests).replacement_of(id, row)?;
     Ok(v1::Image {
         document: content.map(|content| Bytes::copy_from_slice(content.document())).unwrap_or_default(),
-        replaced_by_id: SearchTokens::new(requests)
-            .replacement_of(id, row)?
-            .map(|newer| id_to_wire(newer.as_bytes()))
-            .unwrap_or_default(),
+        replaced_by_id: replacement.map(|newer| id_to_wire(newer.as_bytes())).unwrap_or_default(),
         ..image_to_wire(id, row, content, requests.view())?
     })
 }

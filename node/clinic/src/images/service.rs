@@ -2,11 +2,12 @@
 
 use super::{Files, convert};
 use crate::calls::Calls;
-use crate::grpc::{PublicServices, caller_allowing_token, convert as common};
-use crate::images::{ChunkSendPermit, Error, Images, UploadProgress};
-use crate::pipeline;
+use crate::grpc::{PublicServices, caller_allowing_token, convert as common, header_of};
+use crate::images::{ChunkSendPermit, Error, Images, NewUpload, UploadProgress};
+use crate::pipeline::{self, Caller, RequestHeader};
 use futures_util::{Stream, StreamExt};
 use plantao_node_base::work;
+use plantao_node_rules::{Actor, NodeId, UploadId};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::put_image_request::Part;
 use plantao_proto::rpc;
@@ -28,11 +29,22 @@ impl ImageServices {
         Self { common: PublicServices::new(images.requests().clone()), images }
     }
 
-    fn node(&self) -> convert::NodeId {
+    async fn parse_permitted_upload(
+        &self,
+        caller: &Caller,
+        message: &v1::BeginUploadRequest,
+    ) -> Reply<(RequestHeader, NewUpload)> {
+        let header = header_of(self.images.requests(), message)?;
+        let begin = convert::parse_new_upload(message, caller.import)?;
+        Calls::new(self.images.requests()).check_token_permits_upload(caller, begin.image.patient).await?;
+        Ok((header, begin))
+    }
+
+    fn node(&self) -> NodeId {
         self.images.requests().node()
     }
 
-    async fn actor_of<T>(&self, request: &Request<T>) -> Reply<convert::Actor> {
+    async fn actor_of<T>(&self, request: &Request<T>) -> Reply<Actor> {
         let who = &caller_allowing_token(request)?;
         Calls::new(self.images.requests()).writing_program_actor(who).await?;
         Calls::new(self.images.requests()).identify_caller(who).await.map_err(Status::from)
@@ -62,18 +74,23 @@ async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut ChunkSendPerm
     }
 }
 
-fn wrong_upload_error() -> Status {
-    Status::from(pipeline::Error::Invalid { field: "upload_id", why: Phrase("service-not-of-first-message") })
+fn invalid_status(field: &'static str, why: Phrase) -> Status {
+    pipeline::Error::Invalid { field, why }.into()
+}
+
+/// Stores one chunk of `upload`. Returns whether the receiver takes more.
+async fn receive_chunk(receiver: &mut ChunkSendPermit, upload: UploadId, chunk: v1::UploadRequest) -> Reply<bool> {
+    if !chunk.upload_id.is_empty() && chunk.upload_id != upload.as_bytes().as_slice() {
+        return Err(invalid_status("upload_id", Phrase("service-not-of-first-message")));
+    }
+    Ok(receiver.receive_chunk(chunk.sequence, chunk.data).await?)
 }
 
 impl rpc::public::ImageService for ImageServices {
     async fn begin_upload(&self, request: call::BeginUpload) -> Reply<v1::BeginUploadResponse> {
         let caller = caller_allowing_token(&request)?;
         let message = request.into_inner();
-        let now = self.images.requests().clock().now();
-        let header = common::parse_header(message.header.as_ref(), now)?;
-        let begin = convert::parse_new_upload(&message, caller.import)?;
-        Calls::new(self.images.requests()).check_token_permits_upload(&caller, begin.image.patient).await?;
+        let (header, begin) = self.parse_permitted_upload(&caller, &message).await?;
         let request_bytes = message.encode_to_vec();
         let (written, view) = self.images.begin_upload(&caller, header, &request_bytes, begin).await?;
         let upload = view.map(convert::upload_to_wire);
@@ -83,19 +100,13 @@ impl rpc::public::ImageService for ImageServices {
     async fn upload(&self, request: call::Upload) -> Reply<v1::UploadResponse> {
         let actor = self.actor_of(&request).await?;
         let mut stream = request.into_inner();
-        let Some(first) = stream.message().await? else {
-            return Err(Status::from(pipeline::Error::Invalid { field: "upload_id", why: Phrase("request-missing") }));
-        };
-        let upload = convert::parse_upload_id(&first.upload_id)?;
+        let first = stream.message().await?.ok_or_else(|| invalid_status("upload_id", Phrase("request-missing")))?;
+        let upload = common::upload_id("upload_id", &first.upload_id)?;
         let mut receiver = self.images.begin_receiving(&actor, upload).await?;
         let mut message = Some(first);
-        while let Some(v1::UploadRequest { upload_id, sequence, data }) = message {
-            if !upload_id.is_empty() && upload_id != upload.as_bytes().as_slice() {
-                return Err(wrong_upload_error());
-            }
-            if !receiver.receive_chunk(sequence, data).await? {
-                break;
-            }
+        while let Some(chunk) = message
+            && receive_chunk(&mut receiver, upload, chunk).await?
+        {
             message = next_message(&mut stream, &mut receiver).await?;
         }
         let view = receiver.wait_until_durable().await?;
@@ -104,23 +115,21 @@ impl rpc::public::ImageService for ImageServices {
 
     async fn upload_status(&self, request: call::UploadStatus) -> Reply<v1::UploadStatusResponse> {
         let actor = self.actor_of(&request).await?;
-        let upload = convert::parse_upload_id(&request.get_ref().upload_id)?;
+        let upload = common::upload_id("upload_id", &request.get_ref().upload_id)?;
         let view = self.images.upload_status(&actor, upload).await?;
         Ok(v1::UploadStatusResponse { upload: Some(convert::upload_to_wire(view)) })
     }
 
     async fn finish_upload(&self, request: call::FinishUpload) -> Reply<v1::FinishUploadResponse> {
         let actor = self.actor_of(&request).await?;
-        let finished = self.commit_upload(actor, request.get_ref()).await?;
-        Ok(finished)
+        self.commit_upload(actor, request.get_ref()).await
     }
 
     async fn abandon_upload(&self, request: call::AbandonUpload) -> Reply<v1::AbandonUploadResponse> {
         let caller = caller_allowing_token(&request)?;
         let message = request.into_inner();
-        let now = self.images.requests().clock().now();
-        let header = common::parse_header(message.header.as_ref(), now)?;
-        let upload = convert::parse_upload_id(&message.upload_id)?;
+        let header = header_of(self.images.requests(), &message)?;
+        let upload = common::upload_id("upload_id", &message.upload_id)?;
         let request_bytes = message.encode_to_vec();
         Calls::new(self.images.requests()).writing_program_actor(&caller).await?;
         let written = self.images.abandon_upload(&caller, header, &request_bytes, upload).await?;
@@ -134,10 +143,7 @@ impl rpc::public::ImageService for ImageServices {
         let Some(v1::PutImageRequest { part: Some(Part::Begin(message)) }) = stream.message().await? else {
             return Err(out_of_order_error());
         };
-        let now = self.images.requests().clock().now();
-        let header = common::parse_header(message.header.as_ref(), now)?;
-        let begin = convert::parse_new_upload(&message, caller.import)?;
-        Calls::new(self.images.requests()).check_token_permits_upload(&caller, begin.image.patient).await?;
+        let (header, begin) = self.parse_permitted_upload(&caller, &message).await?;
         let upload = begin.upload;
         let request_bytes = message.encode_to_vec();
         let (announced, receiver) =
@@ -166,7 +172,7 @@ impl rpc::public::ImageService for ImageServices {
 
     async fn get_image(&self, request: call::GetImage) -> Reply<v1::GetImageResponse> {
         let (requests, (actor, as_of)) = self.common.begin_read_with_view(&request).await?;
-        let id = convert::parse_image_id(&request.get_ref().image_id)?;
+        let id = common::image_id("image_id", &request.get_ref().image_id)?;
         let (row, content) = self.images.with_requests(requests.clone()).read_metadata(&actor, id).await?;
         let state = requests.view();
         let image = convert::image_to_wire(id, &row, Some(&content), state)?;
@@ -178,7 +184,7 @@ impl rpc::public::ImageService for ImageServices {
         let message = request.get_ref();
         let (size, token) = common::parse_page(message.page.as_ref())?;
         let after = convert::parse_cursor(&token)?;
-        let patient = convert::parse_patient_id(&message.patient_id)?;
+        let patient = common::patient_id("patient_id", &message.patient_id)?;
         let order = common::list_order(message.newest_first);
         let found = Files::new(&requests).list_images(&actor, patient, order, after, size).await?;
         let next_page_token = common::next_page_token_of(&found, size, convert::image_page_token);
@@ -196,19 +202,14 @@ impl rpc::public::ImageService for ImageServices {
         let caller = caller_allowing_token(&request)?;
         let message = request.get_ref();
         let (requests, (actor, position)) = self.common.begin_read_as(&caller, message.read.as_ref()).await?;
-        let id = convert::parse_image_id(&message.image_id)?;
+        let id = common::image_id("image_id", &message.image_id)?;
         Calls::new(&requests).check_token_permits_read(&caller, id).await?;
         let variant = convert::parse_variant(message.variant)?;
+        let v1::ReadImageRequest { offset, length, .. } = *message;
         let reader = match message.copy_request {
-            0 => {
-                self.images
-                    .with_requests(requests.clone())
-                    .read_image(&actor, id, variant, message.offset, message.length)
-                    .await
-            }
-            number => self.images.read_for_patient_copy(&actor, id, number, (message.offset, message.length)).await,
+            0 => self.images.with_requests(requests.clone()).read_image(&actor, id, variant, offset, length).await?,
+            number => self.images.read_for_patient_copy(&actor, id, number, (offset, length)).await?,
         };
-        let reader = reader?;
         let state = requests.view();
         let header = convert::image_header(id, &reader, &position, state, self.node())?;
         let answer = |part| v1::ReadImageResponse { part: Some(part) };
@@ -219,7 +220,7 @@ impl rpc::public::ImageService for ImageServices {
 
     async fn verify_image(&self, request: call::VerifyImage) -> Reply<v1::VerifyImageResponse> {
         let (actor, as_of) = self.common.begin_read(&request).await?;
-        let id = convert::parse_image_id(&request.get_ref().image_id)?;
+        let id = common::image_id("image_id", &request.get_ref().image_id)?;
         let verified = self.images.verify_image(&actor, id).await?;
         let state = &**self.images.requests().state();
         let image = convert::image_to_wire(id, &verified.row, Some(&verified.content), state)?;
@@ -232,6 +233,8 @@ impl rpc::public::ImageService for ImageServices {
     }
 }
 
+type ImageParts = Streaming<v1::PutImageRequest>;
+
 /// How the stream of chunks in one call ended.
 enum ChunkStreamEnd {
     /// The sender ended the stream with a `Finish` message.
@@ -242,17 +245,14 @@ enum ChunkStreamEnd {
 
 /// Stores the incoming chunks, up to the `Finish` message.
 async fn store_chunks(
-    stream: &mut Streaming<v1::PutImageRequest>,
-    upload: convert::UploadId,
+    stream: &mut ImageParts,
+    upload: UploadId,
     mut receiver: ChunkSendPermit,
 ) -> Reply<ChunkStreamEnd> {
     while let Some(part) = next_message(stream, &mut receiver).await?.and_then(|message| message.part) {
         match part {
-            Part::Chunk(v1::UploadRequest { upload_id, sequence, data }) => {
-                if !upload_id.is_empty() && upload_id != upload.as_bytes().as_slice() {
-                    return Err(wrong_upload_error());
-                }
-                if !receiver.receive_chunk(sequence, data).await? {
+            Part::Chunk(chunk) => {
+                if !receive_chunk(&mut receiver, upload, chunk).await? {
                     break;
                 }
             }
@@ -264,7 +264,7 @@ async fn store_chunks(
 }
 
 /// Discards the incoming chunks up to the `Finish` message, because an earlier call has already delivered them all.
-async fn discard_chunks(stream: &mut Streaming<v1::PutImageRequest>, view: UploadProgress) -> Reply<ChunkStreamEnd> {
+async fn discard_chunks(stream: &mut ImageParts, view: UploadProgress) -> Reply<ChunkStreamEnd> {
     while let Some(part) = stream.message().await?.and_then(|message| message.part) {
         match part {
             Part::Chunk(_) => {}
@@ -276,23 +276,19 @@ async fn discard_chunks(stream: &mut Streaming<v1::PutImageRequest>, view: Uploa
 }
 
 fn out_of_order_error() -> Status {
-    Status::from(pipeline::Error::Invalid { field: "part", why: Phrase("service-out-of-order") })
+    invalid_status("part", Phrase("service-out-of-order"))
 }
 
 impl ImageServices {
-    async fn commit_upload(
-        &self,
-        actor: convert::Actor,
-        message: &v1::FinishUploadRequest,
-    ) -> Reply<v1::FinishUploadResponse> {
-        common::parse_header(message.header.as_ref(), self.images.requests().clock().now())?;
-        let upload = convert::parse_upload_id(&message.upload_id)?;
+    async fn commit_upload(&self, actor: Actor, message: &v1::FinishUploadRequest) -> Reply<v1::FinishUploadResponse> {
+        header_of(self.images.requests(), message)?;
+        let upload = common::upload_id("upload_id", &message.upload_id)?;
         let sha256 = convert::parse_sha256("sha256", &message.sha256)?;
         // The commit runs in its own task, because a client that disconnects halfway would leave the outcome unknown.
         let images = self.images.clone();
         let bytes = message.bytes;
         let finishing = work::spawn(async move { images.finish_upload(actor, upload, sha256, bytes).await });
-        let finished = finishing.await.map_err(|_| Status::from(pipeline::Error::Unknown))??;
+        let finished = finishing.await.map_err(|_| pipeline::Error::Unknown)??;
         let state = &**self.images.requests().state();
         convert::finished_response(finished, state, self.node()).map_err(Status::from)
     }

@@ -8,6 +8,7 @@ use crate::agenda;
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_id_bytes, parse_optional};
 use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_single_line_text, parse_cpf};
+use crate::map_variants;
 use crate::pipeline::Draft;
 use crate::pipeline::booking_details::BookingDetails;
 use crate::pipeline::frames::ENCAIXE_REASON;
@@ -15,7 +16,7 @@ use bytes::Bytes;
 use plantao_node_rules::clinic::consents::NoteObjection;
 use plantao_node_rules::clinic::imports::{EVERY_MS_MAX, NoteImport, NoteLabel, UndoSkipReason, is_source_name};
 use plantao_node_rules::rows::ItemCursor;
-use plantao_node_rules::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
+use plantao_node_rules::{Actor, ClusterTime, Command, ImportId, PatientId, RecordId, UnitId};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
@@ -105,10 +106,8 @@ pub(super) fn parse_queries(request: &v1::CompareItemsRequest) -> ApiResult<(Str
     if request.items.len() > COMPARED_MAX {
         return invalid("items", Phrase("service-more-than-500-2"));
     }
-    Ok((
-        parse_source_name("source", &request.source)?,
-        request.items.iter().map(parse_query).collect::<ApiResult<_>>()?,
-    ))
+    let source = parse_source_name("source", &request.source)?;
+    Ok((source, request.items.iter().map(parse_query).collect::<ApiResult<_>>()?))
 }
 
 fn parse_query(item: &v1::ItemQuery) -> ApiResult<ItemQuery> {
@@ -119,13 +118,10 @@ fn parse_query(item: &v1::ItemQuery) -> ApiResult<ItemQuery> {
             let phone = check_single_line_text("items.phone", &item.phone, 0, 64)?;
             ItemToCompare::Patient { cpf, phone, name, birth_date }
         }
-        v1::ItemKind::Record => {
-            let patient = Some(&item.patient_id).filter(|id| !id.is_empty());
-            ItemToCompare::Record {
-                patient: patient.map(|id| convert::patient_id("items.patient_id", id)).transpose()?,
-                nameless: item.nameless.as_ref().map(parse_record_without_id).transpose()?,
-            }
-        }
+        v1::ItemKind::Record => ItemToCompare::Record {
+            patient: parse_optional(&item.patient_id, |id| convert::patient_id("items.patient_id", id))?,
+            nameless: item.nameless.as_ref().map(parse_record_without_id).transpose()?,
+        },
         v1::ItemKind::Consent => ItemToCompare::Consent,
         v1::ItemKind::Appointment => ItemToCompare::Booking(parse_booking(item.booking.as_ref())?),
         v1::ItemKind::Block => {
@@ -190,6 +186,7 @@ fn finding_to_wire(found: ItemComparison) -> v1::ItemFinding {
         is_block: holder.is_block,
         is_of_source: holder.is_from_this_source,
     });
+    let alike = |(id, has_essence): (RecordId, _)| v1::AlikeRecord { id: id_to_wire(id.as_bytes()), has_essence };
     v1::ItemFinding {
         id: id_to_wire(&found.id),
         is_denied: false,
@@ -213,11 +210,7 @@ fn finding_to_wire(found: ItemComparison) -> v1::ItemFinding {
         has_phone: found.has_phone,
         is_dismissed: found.is_dismissed,
         is_in_doubt: found.named.is_in_doubt,
-        alike: found
-            .similar_records
-            .into_iter()
-            .map(|(id, has_essence)| v1::AlikeRecord { id: id_to_wire(id.as_bytes()), has_essence })
-            .collect(),
+        alike: found.similar_records.into_iter().map(alike).collect(),
     }
 }
 
@@ -274,15 +267,9 @@ pub(super) fn undo_part_to_wire(part: UndoBatchResult) -> v1::UndoImportResponse
 }
 
 const fn kind_to_wire(kind: ItemKind) -> v1::ItemKind {
-    match kind {
-        ItemKind::Patient => v1::ItemKind::Patient,
-        ItemKind::Record => v1::ItemKind::Record,
-        ItemKind::Consent => v1::ItemKind::Consent,
-        ItemKind::Booking => v1::ItemKind::Appointment,
-        ItemKind::Block => v1::ItemKind::Block,
-        ItemKind::Image => v1::ItemKind::Image,
-        ItemKind::Document => v1::ItemKind::Document,
-    }
+    map_variants!(kind, ItemKind => v1::ItemKind {
+        Patient, Record, Consent, Booking as Appointment, Block, Image, Document,
+    })
 }
 
 const fn step_to_wire(step: UndoResult) -> v1::UndoStep {

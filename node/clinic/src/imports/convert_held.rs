@@ -5,21 +5,18 @@ use super::{ImportSourceDetails, SourceSelector};
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, invalid};
 use crate::grpc::validate::{check_document, check_single_line_text};
-use crate::records::convert::HELD_REASONS;
+use crate::map_variants;
 use crate::records::held::{HeldItemDraft, PlaintextRecord};
 use plantao_node_rules::clinic::imports::{HeldVerdict, NoteSource};
 use plantao_node_rules::rows::{
-    HeldItemCategory, HeldItemKey, ImportOmissionCounts, NON_CLINICAL_TITLES_MAX, TITLE_BYTES_MAX,
+    HeldItemCategory, HeldItemKey, HeldReason, ImportOmissionCounts, NON_CLINICAL_TITLES_MAX, TITLE_BYTES_MAX,
 };
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-fn parse_limited_held_items<T>(
-    items: &[v1::HeldItem],
-    convert: impl Fn(&v1::HeldItem) -> ApiResult<T>,
-) -> ApiResult<Vec<T>> {
+fn parse_items<T>(items: &[v1::HeldItem], convert: impl Fn(&v1::HeldItem) -> ApiResult<T>) -> ApiResult<Vec<T>> {
     if items.len() > COMPARED_MAX {
         return invalid("items", Phrase("service-more-than-500-2"));
     }
@@ -32,10 +29,10 @@ fn parse_held_key(item: &v1::HeldItem) -> ApiResult<HeldItemKey> {
 }
 
 pub(super) fn parse_held_items(request: &v1::HoldItemsRequest) -> ApiResult<Vec<HeldItemDraft>> {
-    parse_limited_held_items(&request.items, |item| {
-        let Some((reason, _)) = HELD_REASONS.into_iter().find(|(_, wire)| *wire == item.reason()) else {
-            return invalid("items.reason", Phrase("service-not-reason-version-knows"));
-        };
+    parse_items(&request.items, |item| {
+        let reason = map_variants!(item.reason(), v1::HeldReason => HeldReason {
+            Identity, Number, Unread, Meaning, OtherVersion, Clinician,
+        }, _ => return invalid("items.reason", Phrase("service-not-reason-version-knows")));
         let record = item.record.as_ref().map(|record| {
             ApiResult::Ok(PlaintextRecord {
                 kind: check_single_line_text("items.record.kind", &record.kind, 1, 64)?,
@@ -44,13 +41,8 @@ pub(super) fn parse_held_items(request: &v1::HoldItemsRequest) -> ApiResult<Vec<
             })
         });
         let unit = convert::unit_id("items.unit_id", &item.unit_id)?;
-        Ok(HeldItemDraft {
-            key: parse_held_key(item)?,
-            unit,
-            reason,
-            record: record.transpose()?,
-            is_nameless: item.is_nameless,
-        })
+        let key = parse_held_key(item)?;
+        Ok(HeldItemDraft { key, unit, reason, record: record.transpose()?, is_nameless: item.is_nameless })
     })
 }
 
@@ -58,16 +50,14 @@ pub(super) const fn requested_held_item_kind(request: &v1::ListHeldRequest) -> H
     if request.with_record { HeldItemCategory::Records } else { HeldItemCategory::Markers }
 }
 
-pub(super) fn parse_held_verdict_and_items(
-    request: &v1::SettleHeldRequest,
-) -> ApiResult<(HeldVerdict, Vec<HeldItemKey>)> {
+pub(super) fn parse_verdict_and_keys(request: &v1::SettleHeldRequest) -> ApiResult<(HeldVerdict, Vec<HeldItemKey>)> {
     let verdict = match request.verdict() {
         v1::HeldVerdict::Cleared => HeldVerdict::Cleared,
         v1::HeldVerdict::Dismissed => HeldVerdict::Dismissed,
         v1::HeldVerdict::Approved => HeldVerdict::Approved,
         v1::HeldVerdict::Unspecified => return invalid("verdict", Phrase("service-not-verdict-version-knows")),
     };
-    Ok((verdict, parse_limited_held_items(&request.items, parse_held_key)?))
+    Ok((verdict, parse_items(&request.items, parse_held_key)?))
 }
 
 pub(super) fn parse_source_selector(request: &v1::GetSourceRequest) -> ApiResult<SourceSelector> {
@@ -92,12 +82,11 @@ pub(super) fn parse_source_note(request: &v1::NoteSourceRequest) -> ApiResult<(N
         }
         titles.iter().map(|title| check_single_line_text(field, title, 1, TITLE_BYTES_MAX)).collect()
     };
+    let counts = |v1::Shortfall { problems, stopped_tables }| ImportOmissionCounts { problems, stopped_tables };
     let note = NoteSource {
         source: parse_source_name("name", &request.name)?,
         notes: None,
-        shortfall: request
-            .shortfall
-            .map(|it| ImportOmissionCounts { problems: it.problems, stopped_tables: it.stopped_tables }),
+        shortfall: request.shortfall.map(counts),
         added_titles: titles("open_titles", &request.open_titles)?,
         removed_titles: titles("close_titles", &request.close_titles)?,
     };

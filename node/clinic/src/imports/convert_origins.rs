@@ -2,7 +2,7 @@
 
 use super::{ForeignErasures, ImportOriginDraft};
 use crate::grpc::convert::{ApiResult, invalid};
-use crate::pipeline::Error;
+use bytes::Bytes;
 use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::{AppointmentId, ConsentId, ImageId, PatientId, RecordId};
@@ -14,7 +14,7 @@ use plantao_text::Phrase;
 const LABEL_BYTES_MAX: usize = 256;
 
 pub(super) fn parse_foreign_erasures(request: &v1::NoteOriginsRequest) -> ApiResult<ForeignErasures<'_>> {
-    let tag = |bytes: &bytes::Bytes| {
+    let tag = |bytes: &Bytes| {
         bytes[..].try_into().map(Tag).or_else(|_| invalid("erasure_tokens", Phrase("service-must-32-bytes")))
     };
     Ok(ForeignErasures {
@@ -28,22 +28,15 @@ pub(super) fn parse_import_origins(request: &v1::NoteOriginsRequest) -> ApiResul
     if request.origins.len() + request.erased_labels.len() > COMPARED_MAX {
         return invalid("origins", Phrase("service-must-at-most-500"));
     }
-    if request
-        .origins
-        .iter()
-        .map(|one| &one.label)
-        .chain(&request.erased_labels)
-        .any(|label| label.len() > LABEL_BYTES_MAX)
-    {
+    let mut labels = request.origins.iter().map(|one| &one.label).chain(&request.erased_labels);
+    if labels.any(|label| label.len() > LABEL_BYTES_MAX) {
         return invalid("origins.label", Phrase("service-too-long"));
     }
     request.origins.iter().map(parse_origin).collect()
 }
 
 fn parse_origin(origin: &v1::ItemOrigin) -> ApiResult<ImportOriginDraft> {
-    let id = (*origin.id)
-        .try_into()
-        .map_err(|_| Error::Invalid { field: "origins.id", why: Phrase("service-must-16-bytes") })?;
+    let id = (*origin.id).try_into().or_else(|_| invalid("origins.id", Phrase("service-must-16-bytes")))?;
     let subject = match origin.kind() {
         ItemKind::Patient => ImportSubject::Patient(PatientId::from_bytes(id)),
         ItemKind::Record => ImportSubject::Record(RecordId::from_bytes(id)),
@@ -53,11 +46,8 @@ fn parse_origin(origin: &v1::ItemOrigin) -> ApiResult<ImportOriginDraft> {
         ItemKind::Block => ImportSubject::Block(AppointmentId::from_bytes(id)),
         ItemKind::Objection | ItemKind::Unspecified => return invalid("origins.kind", Phrase("request-missing")),
     };
-    let digest = |digest: &bytes::Bytes| {
-        (**digest)
-            .try_into()
-            .map_err(|_| Error::Invalid { field: "origins.brought", why: Phrase("service-must-32-bytes") })
-    };
+    let digest =
+        |bytes: &Bytes| bytes[..].try_into().or_else(|_| invalid("origins.brought", Phrase("service-must-32-bytes")));
     Ok(ImportOriginDraft {
         subject,
         source: origin.source.clone(),

@@ -1,9 +1,10 @@
 //! The public service for imports: comparing a source's items with stored data, import-only writes, listing and undoing.
 
-pub(super) use super::convert::put_booking_draft;
+use super::convert::{put_booking_draft, retraction_draft};
+use plantao_proto::rpc::WriteRequest;
 
 use super::{ImportDraft, Imports, UndoMode, convert_held, convert_origins};
-use crate::grpc::{PublicServices, caller_of, convert};
+use crate::grpc::{PublicServices, caller_of, convert, header_of};
 use crate::pipeline::Error;
 use crate::records;
 use crate::writes;
@@ -18,6 +19,7 @@ impl rpc::public::ImportService for PublicServices {
         note_objection: NoteObjectionRequest => super::convert::photo_objection_draft;
         note_label: NoteLabelRequest => super::convert::patient_label_draft;
     }
+
     async fn compare_items(&self, request: call::CompareItems) -> Reply<v1::CompareItemsResponse> {
         let (source, queries) = super::convert::parse_queries(request.get_ref())?;
         let (actor, as_of) = self.begin_read(&request).await?;
@@ -26,17 +28,11 @@ impl rpc::public::ImportService for PublicServices {
     }
 
     async fn put_appointment(&self, request: call::PutAppointment) -> Reply<v1::PutAppointmentResponse> {
-        let header = request.get_ref().header.as_ref();
-        let draft = put_booking_draft(request.get_ref());
-        let outcome = self.write_for_import(&request, header, "PutAppointment", draft).await?;
-        Ok(v1::PutAppointmentResponse { outcome })
+        Ok(v1::PutAppointmentResponse { outcome: self.write_for_import(&request, put_booking_draft).await? })
     }
 
     async fn retract_item(&self, request: call::RetractItem) -> Reply<v1::RetractItemResponse> {
-        let header = request.get_ref().header.as_ref();
-        let draft = super::convert::retraction_draft(request.get_ref());
-        let outcome = self.write_for_import(&request, header, "RetractItem", draft).await?;
-        Ok(v1::RetractItemResponse { outcome })
+        Ok(v1::RetractItemResponse { outcome: self.write_for_import(&request, retraction_draft).await? })
     }
 
     async fn list_imports(&self, request: call::ListImports) -> Reply<v1::ListImportsResponse> {
@@ -77,7 +73,7 @@ impl rpc::public::ImportService for PublicServices {
     }
 
     async fn settle_held(&self, request: call::SettleHeld) -> Reply<v1::SettleHeldResponse> {
-        let (verdict, keys) = convert_held::parse_held_verdict_and_items(request.get_ref())?;
+        let (verdict, keys) = convert_held::parse_verdict_and_keys(request.get_ref())?;
         let (actor, _) = self.begin_default_read(&request).await?;
         Box::pin(Imports::new(&self.requests).resolve_held(&actor, verdict, keys)).await?;
         Ok(v1::SettleHeldResponse {})
@@ -105,7 +101,7 @@ impl rpc::public::ImportService for PublicServices {
     async fn note_source(&self, request: call::NoteSource) -> Reply<v1::NoteSourceResponse> {
         let who = caller_of(&request)?;
         let message = request.get_ref();
-        let header = convert::parse_header(message.header.as_ref(), self.requests.clock().now())?;
+        let header = header_of(&self.requests, message)?;
         let (note, notes) = convert_held::parse_source_note(message)?;
         let request_bytes = prost::Message::encode_to_vec(message);
         let written =
@@ -116,17 +112,17 @@ impl rpc::public::ImportService for PublicServices {
 }
 
 impl PublicServices {
-    async fn write_for_import(
+    async fn write_for_import<T: WriteRequest>(
         &self,
-        request: &Request<impl prost::Message>,
-        header: Option<&v1::RequestHeader>,
-        method: &'static str,
-        draft: Result<ImportDraft, Error>,
+        request: &Request<T>,
+        parse: fn(&T) -> Result<ImportDraft, Error>,
     ) -> Reply<Option<v1::WriteOutcome>> {
         let who = caller_of(request)?;
-        let header = convert::parse_header(header, self.requests.clock().now())?;
-        let request_bytes = request.get_ref().encode_to_vec();
-        let written = Imports::new(&self.requests).write_for_import(&who, header, method, &request_bytes, draft?).await;
-        Ok(convert::outcome_to_wire(written?))
+        let message = request.get_ref();
+        let header = header_of(&self.requests, message)?;
+        let imports = Imports::new(&self.requests);
+        let written =
+            imports.write_for_import(&who, header, T::METHOD, &message.encode_to_vec(), parse(message)?).await?;
+        Ok(convert::outcome_to_wire(written))
     }
 }

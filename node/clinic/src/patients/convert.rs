@@ -8,6 +8,7 @@ use crate::patients::search::PatientSearch;
 use crate::pipeline::read::DecryptedPatient;
 use crate::pipeline::{DemographicsContent, Draft, Requests};
 use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::patients::{MergePatients, TellApart};
 use plantao_node_rules::{Command, PatientId, rows};
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
@@ -18,10 +19,8 @@ pub(crate) fn parse_demographics(demographics: Option<&v1::Demographics>) -> Api
     if d.phones.len() > 8 {
         return invalid("demographics.phones", Phrase("service-more-than-8"));
     }
-    let social_name = d
-        .social_name
-        .as_deref()
-        .map(|name| check_single_line_text("demographics.social_name", name.trim(), 0, NAME_CHARS_MAX));
+    let check_social_name =
+        |name: &str| check_single_line_text("demographics.social_name", name.trim(), 0, NAME_CHARS_MAX);
     Ok(DemographicsContent {
         name: check_single_line_text("demographics.name", &d.name, 1, NAME_CHARS_MAX)?,
         cpf: parse_cpf("demographics.cpf", &d.cpf)?,
@@ -29,7 +28,7 @@ pub(crate) fn parse_demographics(demographics: Option<&v1::Demographics>) -> Api
         email: check_single_line_text("demographics.email", &d.email, 0, 254)?,
         birth_date: parse_date("demographics.birth_date", &d.birth_date)?,
         document: check_document("demographics.document", &d.document, 0, DOCUMENT_BYTES_MAX)?,
-        social_name: social_name.transpose()?,
+        social_name: d.social_name.as_deref().map(check_social_name).transpose()?,
         death: match d.death.as_deref() {
             None | Some(plantao_client::clinical::UNKNOWN_DAY) => d.death.clone(),
             Some(day) => Some(parse_date("demographics.death", day)?),
@@ -167,17 +166,13 @@ pub(crate) fn parse_phone_digits(text: &str) -> ApiResult<String> {
 
 pub(crate) fn not_duplicates_draft(request: &v1::TellPatientsApartRequest) -> ApiResult<Draft> {
     let pair = [patient_id("patient_id", &request.patient_id)?, patient_id("other_id", &request.other_id)?];
-    Ok(Draft::Plain(Command::TellApart(plantao_node_rules::clinic::patients::TellApart { pair, undo: request.undo })))
+    Ok(Draft::Plain(Command::TellApart(TellApart { pair, undo: request.undo })))
 }
 
 pub(crate) fn merge_draft(request: &v1::MergePatientsRequest) -> ApiResult<Draft> {
-    let (duplicate, main) =
-        (patient_id("duplicate_id", &request.duplicate_id)?, patient_id("main_id", &request.main_id)?);
-    Ok(Draft::Plain(Command::MergePatients(plantao_node_rules::clinic::patients::MergePatients {
-        duplicate,
-        main,
-        undo: request.undo,
-    })))
+    let duplicate = patient_id("duplicate_id", &request.duplicate_id)?;
+    let main = patient_id("main_id", &request.main_id)?;
+    Ok(Draft::Plain(Command::MergePatients(MergePatients { duplicate, main, undo: request.undo })))
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ impl rpc::public::PatientService for PublicServices {
         merge_patients: MergePatientsRequest => convert::merge_draft;
         tell_patients_apart: TellPatientsApartRequest => convert::not_duplicates_draft;
     }
+
     async fn get_patient(&self, request: call::GetPatient) -> Reply<v1::GetPatientResponse> {
         let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
         let id = common::patient_id("patient_id", &request.get_ref().patient_id)?;

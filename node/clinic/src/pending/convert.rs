@@ -7,8 +7,9 @@ use crate::grpc::convert as common;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_optional, request_id};
 use crate::images::FileChunk;
 use crate::images::convert::{image_to_wire, parse_new_upload};
+use crate::map_variants;
 use crate::outbox::{OutboxRequests, RequestState};
-use crate::patients;
+use crate::patients::convert::demographics_to_wire;
 use crate::pending::list::{PendingContent, PendingItem, PendingQuery, SlotHolder};
 use crate::pending::resolve::PendingResolution;
 use crate::pipeline::board::subtract_duration;
@@ -21,7 +22,7 @@ use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::clinic::provisional::{PendingItemTopic, Resolve};
-use plantao_node_rules::rows::DeliveryState;
+use plantao_node_rules::rows::{DeliveryState, PendingRow};
 use plantao_node_rules::{Actor, ClusterTime, ImageId, Outcome, RequestId, Sealed, rows};
 use plantao_proto::public::v1::{self, PendingAction, PendingTopic, ResultState};
 use plantao_text::Phrase;
@@ -34,6 +35,7 @@ pub fn outbox_condition(requests: &Requests) -> ApiResult<Option<v1::OutboxCondi
     let report = OutboxRequests::new(requests).outbox_report()?;
     let millis = |time: Option<ClusterTime>| time.map_or(0, ClusterTime::millis);
     let signs_in = report.cut_off_since.is_some() && matches!(report.state, OutboxState::Accepting | OutboxState::Full);
+    let time_zone = report.unit.map_or(Ok(None), |unit| rows::unit_zone(requests.view(), unit))?;
     let condition = v1::OutboxCondition {
         unit_id: report.unit.map(|unit| id_to_wire(unit.as_bytes())).unwrap_or_default(),
         accepting: report.state == OutboxState::Accepting,
@@ -43,10 +45,7 @@ pub fn outbox_condition(requests: &Requests) -> ApiResult<Option<v1::OutboxCondi
         full_ms: millis(report.full_at),
         cause: String::new(),
         extended: report.is_extended,
-        time_zone: report
-            .unit
-            .map_or(Ok(None), |unit| plantao_node_rules::rows::unit_zone(requests.view(), unit))?
-            .unwrap_or_default(),
+        time_zone: time_zone.unwrap_or_default(),
         cut_off_since_ms: millis(report.cut_off_since),
         until_ms: millis(report.until.filter(|_| signs_in)),
         requests: report.requests,
@@ -158,16 +157,9 @@ pub(crate) fn parse_resolution(request: &v1::ResolvePendingRequest) -> ApiResult
 
 pub(crate) fn item_to_wire(requests: &Requests, item: PendingItem) -> ApiResult<v1::Pending> {
     let PendingItem { row, may_apply, may_discard, content } = item;
-    let topic = match row.topic {
-        PendingItemTopic::Booking => PendingTopic::Booking,
-        PendingItemTopic::Patient => PendingTopic::Patient,
-        PendingItemTopic::SameCpf => PendingTopic::SameCpf,
-        PendingItemTopic::Chart => PendingTopic::Chart,
-        PendingItemTopic::File => PendingTopic::File,
-        PendingItemTopic::Access => PendingTopic::Access,
-        PendingItemTopic::Review => PendingTopic::Review,
-        PendingItemTopic::Lost => PendingTopic::Lost,
-    };
+    let topic = map_variants!(row.topic, PendingItemTopic => PendingTopic {
+        Booking, Patient, SameCpf, Chart, File, Access, Review, Lost,
+    });
     Ok(v1::Pending {
         id: id_to_wire(row.id.as_bytes()),
         unit_id: id_to_wire(row.unit.as_bytes()),
@@ -180,15 +172,11 @@ pub(crate) fn item_to_wire(requests: &Requests, item: PendingItem) -> ApiResult<
         count: row.count,
         may_apply,
         may_discard,
-        content: content.map(|content| self::content_to_wire(requests, &row, content)).transpose()?,
+        content: content.map(|content| content_to_wire(requests, &row, content)).transpose()?,
     })
 }
 
-fn content_to_wire(
-    requests: &Requests,
-    row: &rows::PendingRow,
-    content: PendingContent,
-) -> ApiResult<v1::PendingContent> {
+fn content_to_wire(requests: &Requests, row: &PendingRow, content: PendingContent) -> ApiResult<v1::PendingContent> {
     let PendingContent { author_name, contact, steps, wanted, current, holder, existing_patient, wanted_patient } =
         content;
     let current_changed_ms = current.as_ref().map_or(0, |(row, _)| row.changed_at.millis());
@@ -202,11 +190,11 @@ fn content_to_wire(
         phones: contact.phones,
         patient_has_died: contact.has_died,
         steps: steps.into_iter().map(|entry| step_to_wire(requests, entry)).collect::<ApiResult<_>>()?,
-        wanted: wanted.map(self::requested_booking_to_wire),
+        wanted: wanted.map(requested_booking_to_wire),
         current,
         current_changed_ms,
-        holder: holder.map(self::holder_to_wire),
-        wanted_patient: wanted_patient.map(patients::convert::demographics_to_wire),
+        holder: holder.map(holder_to_wire),
+        wanted_patient: wanted_patient.map(demographics_to_wire),
         existing_patient_id: existing_patient.map(|id| id_to_wire(id.as_bytes())).unwrap_or_default(),
     })
 }
@@ -251,11 +239,9 @@ fn step_to_wire(requests: &Requests, entry: OutboxEntry) -> ApiResult<v1::Pendin
             (step.file, step.kind) = (Some(image_to_wire(id, &row, Some(&content), requests.view())?), row.kind);
         }
         OutboxWork::Request(draft) => match *draft {
-            Draft::Patient { content, .. } => {
-                step.demographics = Some(patients::convert::demographics_to_wire(content))
-            }
+            Draft::Patient { content, .. } => step.demographics = Some(demographics_to_wire(content)),
             Draft::AmendPatient { content, reason, .. } => {
-                (step.demographics, step.reason) = (Some(patients::convert::demographics_to_wire(content)), reason);
+                (step.demographics, step.reason) = (Some(demographics_to_wire(content)), reason);
             }
             Draft::Record { kind, document, .. } => (step.kind, step.document) = (kind, document.into()),
             Draft::AmendRecord { reason, document, .. } => (step.reason, step.document) = (reason, document.into()),
@@ -285,20 +271,9 @@ fn step_to_wire(requests: &Requests, entry: OutboxEntry) -> ApiResult<v1::Pendin
 }
 
 const fn action_to_wire(action: OutboxAction) -> PendingAction {
-    match action {
-        OutboxAction::RegisterPatient => PendingAction::RegisterPatient,
-        OutboxAction::AmendPatient => PendingAction::AmendPatient,
-        OutboxAction::Book => PendingAction::Book,
-        OutboxAction::Move => PendingAction::Move,
-        OutboxAction::ChangeState => PendingAction::ChangeState,
-        OutboxAction::AmendBooking => PendingAction::AmendBooking,
-        OutboxAction::AddRecord => PendingAction::AddRecord,
-        OutboxAction::AmendRecord => PendingAction::AmendRecord,
-        OutboxAction::WithdrawRecord => PendingAction::WithdrawRecord,
-        OutboxAction::GrantConsent => PendingAction::GrantConsent,
-        OutboxAction::RevokeConsent => PendingAction::RevokeConsent,
-        OutboxAction::AddFile => PendingAction::AddFile,
-        OutboxAction::EndAccess => PendingAction::EndAccess,
-        OutboxAction::Emergency | OutboxAction::SignIn | OutboxAction::NoteName => PendingAction::Unspecified,
-    }
+    map_variants!(action, OutboxAction => PendingAction {
+        RegisterPatient, AmendPatient, Book, Move, ChangeState, AmendBooking, AddRecord, AmendRecord, WithdrawRecord,
+        GrantConsent, RevokeConsent, AddFile, EndAccess, Emergency as Unspecified, SignIn as Unspecified,
+        NoteName as Unspecified,
+    })
 }

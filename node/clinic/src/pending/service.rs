@@ -4,7 +4,7 @@ use super::PendingItems;
 use super::convert;
 use crate::agenda;
 use crate::calls::Calls;
-use crate::grpc::{PublicServices, caller_of, convert as common};
+use crate::grpc::{PublicServices, caller_of, convert as common, header_of};
 use crate::images::{Images, OutboxUploadProgress};
 use crate::outbox::OutboxRequests;
 use plantao_proto::public::v1::{self, keep_file_response::Step};
@@ -77,7 +77,7 @@ impl rpc::public::OutboxService for OutboxServices {
         let requests = &self.common.requests;
         let who = caller_of(&request)?;
         let message = request.get_ref();
-        let header = common::parse_header(message.header.as_ref(), requests.clock().now())?;
+        let header = header_of(requests, message)?;
         let resolution = convert::parse_resolution(message)?;
         let written =
             PendingItems::new(requests).resolve_pending(&who, header, &message.encode_to_vec(), resolution).await?;

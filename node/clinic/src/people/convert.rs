@@ -4,10 +4,10 @@ use super::sessions::{Enrolment, PasswordChange, SignInAttempt, SignInCredential
 use super::{EmergencyAccess, People};
 use crate::calls::Calls;
 use crate::directory::convert::{former_names_to_wire, retired_ms};
+pub(super) use crate::grpc::convert::parse_consistency;
 use crate::grpc::convert::{
     actor_id, id_to_wire, invalid, outcome_to_wire, parse_time, patient_id, practitioner_id, role_name, unit_id,
 };
-pub(super) use crate::grpc::convert::{parse_consistency, parse_header};
 use crate::grpc::credentials::{parse_token, secret_digest};
 use crate::grpc::validate::{NAME_CHARS_MAX, REASON_CHARS_MAX, check_single_line_text};
 use crate::outbox::OutboxRequests;
@@ -98,10 +98,8 @@ pub(super) fn amend_person_draft(request: &v1::AmendPersonRequest) -> Result<Dra
         invitation: if request.duties.is_some() { secret_digest(&request.secret)? } else { Tag::default() },
         column,
     };
-    let name = (!request.name.is_empty())
-        .then(|| check_single_line_text("name", &request.name, 1, NAME_CHARS_MAX))
-        .transpose()?;
-    Ok(Draft::AmendPerson(amend, name))
+    let name = (!request.name.is_empty()).then(|| check_single_line_text("name", &request.name, 1, NAME_CHARS_MAX));
+    Ok(Draft::AmendPerson(amend, name.transpose()?))
 }
 
 pub(super) fn settle_duties_draft(request: &v1::SettleDutiesRequest) -> Result<Draft, Error> {
@@ -122,17 +120,13 @@ pub(super) fn manage_person_draft(request: &v1::ManagePersonRequest) -> Result<D
 }
 
 pub(super) fn emergency_access_draft(request: &v1::BreakGlassRequest) -> Result<Draft, Error> {
-    Ok(Draft::BreakGlass(
-        patient_id("patient_id", &request.patient_id)?,
-        check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?,
-    ))
+    let patient = patient_id("patient_id", &request.patient_id)?;
+    Ok(Draft::BreakGlass(patient, check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?))
 }
 
 pub(super) fn review_emergency_draft(request: &v1::ReviewEmergencyRequest) -> Result<Draft, Error> {
-    Ok(Draft::Plain(Command::ReviewEmergency(ReviewEmergency(
-        parse_time("at_ms", request.at_ms)?,
-        actor_id("actor_id", &request.actor_id)?,
-    ))))
+    let at = parse_time("at_ms", request.at_ms)?;
+    Ok(Draft::Plain(Command::ReviewEmergency(ReviewEmergency(at, actor_id("actor_id", &request.actor_id)?))))
 }
 
 fn check_password_length(password: &str) -> Result<(), Error> {
@@ -204,17 +198,12 @@ pub(super) fn person_to_wire(row: &PersonRow, profile: Profile, requests: &Reque
     };
     let v1::Duties { roles, unit_ids } = duties_to_wire(&row.duties());
     let has_link = row.access.invitation.as_ref().is_some_and(|link| row.accepts_invitation(&link.digest, now));
+    let invited_by = row.access.invitation.filter(|it| now < it.until).and(row.access.invited_by);
     Ok(v1::Person {
         link_has_ended: state == PersonState::Invited && !has_link,
         id: id_to_wire(row.id.as_bytes()),
         login: profile.login,
-        invited_by: row
-            .access
-            .invitation
-            .filter(|it| now < it.until)
-            .and(row.access.invited_by)
-            .map(|id| id_to_wire(id.as_bytes()))
-            .unwrap_or_default(),
+        invited_by: invited_by.map(|id| id_to_wire(id.as_bytes())).unwrap_or_default(),
         name: profile.name,
         former_names: former_names_to_wire(profile.former_names),
         role: role_name(row.role).to_owned(),

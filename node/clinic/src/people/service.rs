@@ -2,14 +2,17 @@
 
 use super::sessions::RetryableCall;
 use super::{People, convert};
-use crate::grpc::{PublicServices, caller_of, to_status};
+use crate::grpc::convert::outcome_to_wire;
+use crate::grpc::credentials::parse_token;
+use crate::grpc::header_of;
+use crate::grpc::{PublicServices, caller_of};
 use crate::outbox::OutboxRequests;
-use crate::pipeline::{Caller, RequestHeader};
+use crate::pipeline::Caller;
 use crate::writes;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
+use plantao_proto::rpc::WriteRequest;
 use plantao_proto::rpc::public::{Reply, call};
-use prost::Message as _;
 use tonic::Request;
 
 impl rpc::public::PeopleService for PublicServices {
@@ -21,6 +24,7 @@ impl rpc::public::PeopleService for PublicServices {
         break_glass: BreakGlassRequest => convert::emergency_access_draft;
         review_emergency: ReviewEmergencyRequest => convert::review_emergency_draft;
     }
+
     async fn list_people(&self, request: call::ListPeople) -> Reply<v1::ListPeopleResponse> {
         let (requests, (actor, _)) = self.begin_read_with_view(&request).await?;
         let found = People::new(&requests).list_people(&actor).await?;
@@ -31,13 +35,8 @@ impl rpc::public::PeopleService for PublicServices {
 
     async fn list_emergencies(&self, request: call::ListEmergencies) -> Reply<v1::ListEmergenciesResponse> {
         let (requests, (actor, _)) = self.begin_read_with_view(&request).await?;
-        let emergencies = People::new(&requests)
-            .list_emergencies(&actor)
-            .await?
-            .into_iter()
-            .map(convert::emergency_to_wire)
-            .collect();
-        Ok(v1::ListEmergenciesResponse { emergencies })
+        let found = People::new(&requests).list_emergencies(&actor).await?;
+        Ok(v1::ListEmergenciesResponse { emergencies: found.into_iter().map(convert::emergency_to_wire).collect() })
     }
 }
 
@@ -48,68 +47,51 @@ fn web_app_caller<T>(request: &Request<T>) -> Reply<Caller> {
 }
 
 impl PublicServices {
-    fn parse_header(&self, header: Option<&v1::RequestHeader>) -> Reply<RequestHeader> {
-        convert::parse_header(header, self.requests.clock().now()).map_err(to_status)
+    fn retryable_call(&self, request: &Request<impl WriteRequest>) -> Reply<RetryableCall> {
+        let caller = web_app_caller(request)?;
+        let header = header_of(&self.requests, request.get_ref())?;
+        Ok(RetryableCall { caller, header, canonical: request.get_ref().encode_to_vec() })
     }
 }
 
 impl rpc::public::SessionService for PublicServices {
     async fn get_invitation(&self, request: call::GetInvitation) -> Reply<v1::GetInvitationResponse> {
         OutboxRequests::new(&self.requests).require_majority(&web_app_caller(&request)?)?;
-        let row = People::new(&self.requests)
-            .find_invited_person(&crate::grpc::credentials::parse_token(&request.get_ref().token)?)
-            .await?;
+        let row = People::new(&self.requests).find_invited_person(&parse_token(&request.get_ref().token)?).await?;
         Ok(convert::invitation_response(&self.requests, &row)?)
     }
 
     async fn enrol(&self, request: call::Enrol) -> Reply<v1::EnrolResponse> {
         let message = request.get_ref();
-        let call = RetryableCall {
-            caller: &web_app_caller(&request)?,
-            header: self.parse_header(message.header.as_ref())?,
-            canonical: &message.encode_to_vec(),
-        };
-        let written = People::new(&self.requests).enrol(call, convert::parse_enrolment(message)?).await?;
-        Ok(v1::EnrolResponse { outcome: crate::grpc::convert::outcome_to_wire(written) })
+        let call = self.retryable_call(&request)?;
+        let written = People::new(&self.requests).enrol(&call, convert::parse_enrolment(message)?).await?;
+        Ok(v1::EnrolResponse { outcome: outcome_to_wire(written) })
     }
 
     async fn sign_in(&self, request: call::SignIn) -> Reply<v1::SignInResponse> {
         let message = request.get_ref();
-        let call = RetryableCall {
-            caller: &web_app_caller(&request)?,
-            header: self.parse_header(message.header.as_ref())?,
-            canonical: &message.encode_to_vec(),
-        };
-        let (written, id) = People::new(&self.requests).sign_in(call, convert::parse_sign_in(message)?).await?;
+        let call = self.retryable_call(&request)?;
+        let (written, id) = People::new(&self.requests).sign_in(&call, convert::parse_sign_in(message)?).await?;
         let answer = convert::sign_in_response(message, written, id);
         if !answer.token.is_empty() && message.code.is_empty() {
-            convert::record_sign_in_via_router(&self.requests, call.caller, id, &message.router_address).await;
+            convert::record_sign_in_via_router(&self.requests, &call.caller, id, &message.router_address).await;
         }
         Ok(answer)
     }
 
     async fn change_password(&self, request: call::ChangePassword) -> Reply<v1::ChangePasswordResponse> {
         let message = request.get_ref();
-        let call = RetryableCall {
-            caller: &web_app_caller(&request)?,
-            header: self.parse_header(message.header.as_ref())?,
-            canonical: &message.encode_to_vec(),
-        };
+        let call = self.retryable_call(&request)?;
         let change = convert::parse_password_change(message)?;
-        let written = People::new(&self.requests).change_password(call, change).await?;
-        Ok(v1::ChangePasswordResponse { outcome: crate::grpc::convert::outcome_to_wire(written) })
+        let written = People::new(&self.requests).change_password(&call, change).await?;
+        Ok(v1::ChangePasswordResponse { outcome: outcome_to_wire(written) })
     }
 
     async fn sign_out(&self, request: call::SignOut) -> Reply<v1::SignOutResponse> {
         let message = request.get_ref();
-        let call = RetryableCall {
-            caller: &web_app_caller(&request)?,
-            header: self.parse_header(message.header.as_ref())?,
-            canonical: &message.encode_to_vec(),
-        };
-        let written =
-            People::new(&self.requests).sign_out(call, crate::grpc::credentials::parse_token(&message.token)?).await?;
-        Ok(v1::SignOutResponse { outcome: crate::grpc::convert::outcome_to_wire(written) })
+        let call = self.retryable_call(&request)?;
+        let written = People::new(&self.requests).sign_out(&call, parse_token(&message.token)?).await?;
+        Ok(v1::SignOutResponse { outcome: outcome_to_wire(written) })
     }
 
     async fn get_session(&self, request: call::GetSession) -> Reply<v1::GetSessionResponse> {

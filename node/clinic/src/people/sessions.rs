@@ -66,11 +66,10 @@ struct PasswordCheck {
 }
 
 /// The parts of a call that make it safe to retry.
-#[derive(Clone, Copy)]
-pub struct RetryableCall<'a> {
-    pub caller: &'a Caller,
+pub struct RetryableCall {
+    pub caller: Caller,
     pub header: RequestHeader,
-    pub canonical: &'a [u8],
+    pub canonical: Vec<u8>,
 }
 
 impl People<'_> {
@@ -82,8 +81,8 @@ impl People<'_> {
             .ok_or(Error::NoSession)
     }
 
-    pub async fn enrol(&self, call: RetryableCall<'_>, enrolment: Enrolment) -> Result<WriteResult, Error> {
-        OutboxRequests::new(self).require_majority(call.caller)?;
+    pub async fn enrol(&self, call: &RetryableCall, enrolment: Enrolment) -> Result<WriteResult, Error> {
+        OutboxRequests::new(self).require_majority(&call.caller)?;
         let Enrolment { token, password, authenticator, code, recovery_codes } = enrolment;
         let row = match self.find_invited_person(&token).await {
             // The first attempt may have used up the invitation and lost its response.
@@ -110,16 +109,12 @@ impl People<'_> {
     }
 
     /// Signs a person in. Every attempt costs one password hash and one log entry, regardless of why it fails.
-    pub async fn sign_in(
-        &self,
-        call: RetryableCall<'_>,
-        attempt: SignInAttempt,
-    ) -> Result<(WriteResult, ActorId), Error> {
+    pub async fn sign_in(&self, call: &RetryableCall, attempt: SignInAttempt) -> Result<(WriteResult, ActorId), Error> {
         // The permission to sign in from outside must be checked against the cluster's current state.
-        let with_view_for = self.with_view_for(call.caller);
+        let with_view_for = self.with_view_for(&call.caller);
         if attempt.is_outside && matches!(attempt.claim, SignInCredential::New { .. }) && with_view_for.skips_leader() {
             // With slow round trips, a node can count as cut off while its last confirmation is still valid.
-            OutboxRequests::new(self).require_majority(call.caller)?;
+            OutboxRequests::new(self).require_majority(&call.caller)?;
             if !MajorityStatus::new(self).has_majority() {
                 return Err(Error::NeedsMajority);
             }
@@ -129,7 +124,7 @@ impl People<'_> {
 
     async fn check_sign_in(
         &self,
-        call: RetryableCall<'_>,
+        call: &RetryableCall,
         attempt: SignInAttempt,
     ) -> Result<(WriteResult, ActorId), Error> {
         let SignInAttempt { claim, password, is_outside, away_browser, extends } = attempt;
@@ -227,9 +222,9 @@ impl People<'_> {
     }
 
     /// Changes a password. A wrong old password counts as a failed sign-in, so an unlocked session cannot be used to guess it.
-    pub async fn change_password(&self, call: RetryableCall<'_>, change: PasswordChange) -> Result<WriteResult, Error> {
+    pub async fn change_password(&self, call: &RetryableCall, change: PasswordChange) -> Result<WriteResult, Error> {
         let PasswordChange { token, password, new_password } = change;
-        OutboxRequests::new(self).require_majority(call.caller)?;
+        OutboxRequests::new(self).require_majority(&call.caller)?;
         self.catch_up().await?;
         let (row, _) = Calls::new(self).find_session(&token)?;
         self.check_new_password(&row, &new_password)?;
@@ -260,7 +255,7 @@ impl People<'_> {
         Ok(())
     }
 
-    pub async fn sign_out(&self, call: RetryableCall<'_>, token: SecretToken) -> Result<WriteResult, Error> {
+    pub async fn sign_out(&self, call: &RetryableCall, token: SecretToken) -> Result<WriteResult, Error> {
         let is_outside = false;
         self.propose_auth_step(call, token.person, AuthStep::SignOut(token.digest), is_outside).await
     }
@@ -281,20 +276,20 @@ impl People<'_> {
 
     async fn propose_auth_step(
         &self,
-        call: RetryableCall<'_>,
+        call: &RetryableCall,
         id: ActorId,
         step: AuthStep,
         is_outside: bool,
     ) -> Result<WriteResult, Error> {
         let tag = self.content_tag_of(call)?;
         let command = Command::Authenticate(Authenticate::new(self.view(), id, step, is_outside)?);
-        let actor = Calls::new(self).this_node_actor(call.caller);
+        let actor = Calls::new(self).this_node_actor(&call.caller);
         let draft = Draft::Plain(command);
         let _permit = self.acquire_permit()?;
-        Calls::new(self).send_or_queue(call.caller, PreparedWrite { header: call.header, tag, actor, draft }).await
+        Calls::new(self).send_or_queue(&call.caller, PreparedWrite { header: call.header, tag, actor, draft }).await
     }
 
-    fn stored_outcome(&self, call: RetryableCall<'_>) -> Result<Option<WriteResult>, Error> {
+    fn stored_outcome(&self, call: &RetryableCall) -> Result<Option<WriteResult>, Error> {
         let tag = self.content_tag_of(call)?;
         let stored = rows::outcome(self.view(), call.header.request_id)?;
         let index = self.consensus().applied_progress().index;
@@ -302,8 +297,8 @@ impl People<'_> {
     }
 
     /// Returns the request's tag. It is the same on all nodes, because a retry through another must get the same outcome.
-    fn content_tag_of(&self, call: RetryableCall<'_>) -> Result<Tag, Error> {
-        self.with_keys(|| self.keyring().account_digest("request", call.canonical))
+    fn content_tag_of(&self, call: &RetryableCall) -> Result<Tag, Error> {
+        self.with_keys(|| self.keyring().account_digest("request", &call.canonical))
     }
 
     fn recovery_code_digest(&self, code: &str) -> Result<Tag, Error> {

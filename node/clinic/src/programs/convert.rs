@@ -48,17 +48,12 @@ fn parse_grant(asked: &v1::ProgramGrant) -> ApiResult<ProgramGrant> {
 
 pub(super) fn grant_to_wire(grant: ProgramGrant) -> v1::ProgramGrant {
     let unit_id = grant.unit.map(|unit| id_to_wire(unit.as_bytes())).unwrap_or_default();
-    v1::ProgramGrant {
-        role: role_name(grant.role).to_owned(),
-        unit_id,
-        read_only: grant.is_read_only,
-        all_allergies: grant.all_allergies,
-    }
+    let role = role_name(grant.role).to_owned();
+    v1::ProgramGrant { role, unit_id, read_only: grant.is_read_only, all_allergies: grant.all_allergies }
 }
 
-pub(super) fn program_to_wire(
-    ProgramDetails { row, name, proposer, has_access }: ProgramDetails,
-) -> v1::RegisteredProgram {
+pub(super) fn program_to_wire(details: ProgramDetails) -> v1::RegisteredProgram {
+    let ProgramDetails { row, name, proposer, has_access } = details;
     let proposal = row.proposal.map(|proposed| v1::ProgramProposal {
         grant: Some(grant_to_wire(proposed.grant)),
         has_secret: proposed.secret.is_some(),

@@ -3,33 +3,27 @@
 use super::{Programs, convert_selections};
 use crate::calls::Calls;
 use crate::grpc::credentials::parse_token;
-use crate::grpc::{PublicServices, caller_allowing_token, caller_of, convert, to_status};
+use crate::grpc::submit_draft;
+use crate::grpc::{PublicServices, caller_allowing_token, caller_of, convert};
 use crate::pipeline::{Caller, Consistency, Error};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use plantao_proto::rpc::public::{Reply, call};
-use prost::Message as _;
 
 impl rpc::public::ProgramService for PublicServices {
     async fn manage_program(&self, request: call::ManageProgram) -> Reply<v1::ManageProgramResponse> {
-        let who = caller_of(&request)?;
-        let message = request.get_ref();
-        let header = convert::parse_header(message.header.as_ref(), self.requests.clock().now())?;
-        let draft = super::convert::manage_program_draft(&self.requests, message)?;
-        let written =
-            Calls::new(&self.requests).write(&who, header, "ManageProgram", &message.encode_to_vec(), draft).await;
-        Ok(v1::ManageProgramResponse { outcome: convert::outcome_to_wire(written?) })
+        let parse = |message: &_| super::convert::manage_program_draft(&self.requests, message);
+        let written = submit_draft(&self.requests, &request, parse).await?;
+        Ok(v1::ManageProgramResponse { outcome: convert::outcome_to_wire(written) })
     }
 
     async fn list_programs(&self, request: call::ListPrograms) -> Reply<v1::ListProgramsResponse> {
         let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
-        let programs = Programs::new(&requests)
-            .list_programs(&actor)
-            .await?
-            .into_iter()
-            .map(super::convert::program_to_wire)
-            .collect();
-        Ok(v1::ListProgramsResponse { as_of, programs })
+        let found = Programs::new(&requests).list_programs(&actor).await?;
+        Ok(v1::ListProgramsResponse {
+            as_of,
+            programs: found.into_iter().map(super::convert::program_to_wire).collect(),
+        })
     }
 
     async fn issue_token(&self, request: call::IssueToken) -> Reply<v1::IssueTokenResponse> {
@@ -69,10 +63,6 @@ impl rpc::public::ProgramService for PublicServices {
 
 impl PublicServices {
     async fn require_program(&self, caller: &Caller) -> Reply<super::convert::ProgramRow> {
-        Calls::new(&self.requests)
-            .calling_program(caller)
-            .await
-            .and_then(|found| found.ok_or(Error::Denied))
-            .map_err(to_status)
+        Ok(Calls::new(&self.requests).calling_program(caller).await?.ok_or(Error::Denied)?)
     }
 }

@@ -6,6 +6,7 @@ use crate::grpc::convert::{
     record_id, unit_id,
 };
 use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_single_line_text};
+use crate::map_variants;
 use crate::pipeline::read::DecryptedRecord;
 use crate::pipeline::{Draft, Requests};
 use crate::records::allergies::AllergyDenial;
@@ -13,28 +14,19 @@ use crate::records::chart::{Chart, ChartRecord};
 use crate::records::held::DecryptedHeldItem;
 use bytes::Bytes;
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::rows::{HeldReason, RecordCursor};
-use plantao_node_rules::{ClusterTime, RecordId, rows};
+use plantao_node_rules::rows::{HeldReason, RecordCursor, RecordRow};
+use plantao_node_rules::{ClusterTime, RecordId};
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
 const PINNED_KINDS_MAX: usize = 8;
-/// Maps each reason for holding an item to its protobuf value.
-pub(crate) const HELD_REASONS: [(HeldReason, v1::HeldReason); 6] = [
-    (HeldReason::Identity, v1::HeldReason::Identity),
-    (HeldReason::Number, v1::HeldReason::Number),
-    (HeldReason::Unread, v1::HeldReason::Unread),
-    (HeldReason::Meaning, v1::HeldReason::Meaning),
-    (HeldReason::OtherVersion, v1::HeldReason::OtherVersion),
-    (HeldReason::Clinician, v1::HeldReason::Clinician),
-];
 
 pub(crate) fn parse_record_cursor(token: &[u8]) -> ApiResult<Option<RecordCursor>> {
     Ok(parse_page_token(token)?.map(|(authored_at, id)| RecordCursor { authored_at, record: RecordId::from_bytes(id) }))
 }
 
-pub(crate) fn record_page_token((id, row): &(RecordId, rows::RecordRow)) -> Bytes {
+pub(crate) fn record_page_token((id, row): &(RecordId, RecordRow)) -> Bytes {
     encode_page_token(row.authored_at, id.as_bytes())
 }
 
@@ -75,13 +67,14 @@ pub(crate) fn check_pinned_kinds(kinds: &[String]) -> ApiResult<&[String]> {
 
 pub(crate) fn chart_to_wire(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {
     let record = |record| chart_record_to_wire(requests, record);
+    let next = chart.next.map(|last| encode_page_token(last.authored_at, last.record.as_bytes()));
+    let duplicates = chart.duplicates.into_iter();
+    let duplicates = duplicates
+        .map(|(id, has_allergy)| v1::ProbableDuplicate { patient_id: id_to_wire(id.as_bytes()), has_allergy });
     v1::OpenChartResponse {
         as_of,
         records: chart.records.into_iter().map(record).collect(),
-        next_page_token: chart
-            .next
-            .map(|last| encode_page_token(last.authored_at, last.record.as_bytes()))
-            .unwrap_or_default(),
+        next_page_token: next.unwrap_or_default(),
         pinned: chart.pinned.into_iter().map(record).collect(),
         more_pinned: chart.has_more_pinned,
         has_pending: chart.undecided.has_clinical_write,
@@ -89,12 +82,7 @@ pub(crate) fn chart_to_wire(requests: &Requests, chart: Chart, as_of: Option<v1:
         gaps: gaps_to_wire(chart.gaps),
         denial: chart.denial.map(allergy_denial_to_wire),
         takes_denial: true,
-        duplicates: Vec::from_iter(
-            chart
-                .duplicates
-                .into_iter()
-                .map(|(id, has_allergy)| v1::ProbableDuplicate { patient_id: id_to_wire(id.as_bytes()), has_allergy }),
-        ),
+        duplicates: duplicates.collect(),
         held: chart.held.into_iter().map(held_item_to_wire).collect(),
         held_count: u32::try_from(chart.held_count).unwrap_or(u32::MAX),
     }
@@ -118,11 +106,7 @@ pub(crate) fn chart_record_to_wire(requests: &Requests, record: ChartRecord) -> 
 }
 
 /// The head of a record at its current version.
-pub(crate) fn current_head_to_wire(
-    requests: &Requests,
-    id: RecordId,
-    row: &rows::RecordRow,
-) -> ApiResult<v1::RecordHead> {
+pub(crate) fn current_head_to_wire(requests: &Requests, id: RecordId, row: &RecordRow) -> ApiResult<v1::RecordHead> {
     let step = Records::new(requests).record_version_row(id, row.version)?;
     Ok(v1::RecordHead {
         written_ms: step.at.millis(),
@@ -143,7 +127,7 @@ pub(crate) fn decrypted_head_to_wire(requests: &Requests, open: &DecryptedRecord
     }
 }
 
-fn record_summary_at_version(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32) -> v1::RecordHead {
+fn record_summary_at_version(requests: &Requests, id: RecordId, row: &RecordRow, number: u32) -> v1::RecordHead {
     let version = requests.version_for_client(Object::Record(id), number);
     v1::RecordHead {
         id: id_to_wire(id.as_bytes()),
@@ -158,21 +142,15 @@ fn record_summary_at_version(requests: &Requests, id: RecordId, row: &rows::Reco
 }
 
 pub(crate) fn held_item_to_wire(DecryptedHeldItem { item, source, has_record }: DecryptedHeldItem) -> v1::HeldItem {
-    let reason = HELD_REASONS.iter().find(|(reason, _)| *reason == item.reason).map_or(0, |(_, wire)| *wire as i32);
+    let reason = map_variants!(item.reason, HeldReason => v1::HeldReason {
+        Identity, Number, Unread, Meaning, OtherVersion, Clinician,
+    });
     let record = item.record.map(|record| v1::HeldRecord {
         kind: record.kind,
         authored_ms: record.authored_at.millis(),
         document: record.document.into(),
     });
-    let (id, patient_id) = (id_to_wire(item.key.item.as_bytes()), id_to_wire(item.key.patient.as_bytes()));
-    v1::HeldItem {
-        id,
-        patient_id,
-        unit_id: id_to_wire(item.unit.as_bytes()),
-        reason,
-        record,
-        source,
-        has_record,
-        is_nameless: false,
-    }
+    let [id, patient_id, unit_id] =
+        [item.key.item.as_bytes(), item.key.patient.as_bytes(), item.unit.as_bytes()].map(id_to_wire);
+    v1::HeldItem { id, patient_id, unit_id, reason: reason.into(), record, source, has_record, is_nameless: false }
 }

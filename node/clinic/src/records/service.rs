@@ -27,6 +27,7 @@ impl rpc::public::RecordService for PublicServices {
         amend_record: AmendRecordRequest => convert::amend_record_draft;
         withdraw_record: WithdrawRecordRequest => convert::withdraw_record_draft;
     }
+
     async fn get_record(&self, request: call::GetRecord) -> Reply<v1::GetRecordResponse> {
         let who = &caller_of(&request)?;
         let message = request.get_ref();

@@ -15,8 +15,8 @@ use crate::pipeline::profiles::AuthorNames;
 use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::{ClusterTime, RestoreId};
 use plantao_proto::public::v1;
+use plantao_proto::rpc::public::Reply;
 use plantao_text::Phrase;
-use tonic::Status;
 
 /// Longer than the longest identity of a certificate.
 const AUTHOR_CHARS_MAX: usize = 300;
@@ -28,12 +28,9 @@ pub(super) struct PlanNames {
 }
 
 /// Parses the scope of a restore and the time to restore to.
-pub(super) fn parse_scope_and_time(
-    scope: Option<&v1::RestoreScope>,
-    at_ms: i64,
-) -> ApiResult<(UndoScope, ClusterTime)> {
-    let Some(wire_scope) = scope else { return invalid("scope", Phrase("request-missing")) };
-    let scope = self::parse_scope(wire_scope)?;
+pub(super) fn parse_target(scope: Option<&v1::RestoreScope>, at_ms: i64) -> ApiResult<(UndoScope, ClusterTime)> {
+    let Some(asked) = scope else { return invalid("scope", Phrase("request-missing")) };
+    let scope = self::parse_scope(asked)?;
     if scope == (UndoScope { cancel_new: scope.cancel_new, ..UndoScope::default() }) {
         return invalid("scope", Phrase("service-empty-name-booking-record-patient"));
     }
@@ -54,31 +51,29 @@ pub(super) fn description_to_wire(description: &ScopeDescription) -> v1::Describ
     }
 }
 
-fn parse_scope(wire_scope: &v1::RestoreScope) -> ApiResult<UndoScope> {
-    let day = match (wire_scope.day_from_ms, wire_scope.day_to_ms) {
+fn parse_scope(asked: &v1::RestoreScope) -> ApiResult<UndoScope> {
+    let day = match (asked.day_from_ms, asked.day_to_ms) {
         (0, 0) => None,
         (from_ms, to_ms) => Some(common::parse_interval(from_ms, to_ms)?),
     };
-    let module = audit::convert::parse_module_filter(wire_scope.module)?;
+    let module = audit::convert::parse_module_filter(asked.module)?;
     if !matches!(module, None | Some(Module::Agenda | Module::Patients | Module::Records)) {
         return invalid("scope.module", Phrase("service-not-agenda"));
     }
     Ok(UndoScope {
-        appointment: parse_optional(&wire_scope.appointment_id, |id| {
-            common::appointment_id("scope.appointment_id", id)
-        })?,
-        record: parse_optional(&wire_scope.record_id, |id| common::record_id("scope.record_id", id))?,
-        patient: parse_optional(&wire_scope.patient_id, |id| common::patient_id("scope.patient_id", id))?,
-        unit: parse_optional(&wire_scope.unit_id, |id| common::unit_id("scope.unit_id", id))?,
+        appointment: parse_optional(&asked.appointment_id, |id| common::appointment_id("scope.appointment_id", id))?,
+        record: parse_optional(&asked.record_id, |id| common::record_id("scope.record_id", id))?,
+        patient: parse_optional(&asked.patient_id, |id| common::patient_id("scope.patient_id", id))?,
+        unit: parse_optional(&asked.unit_id, |id| common::unit_id("scope.unit_id", id))?,
         module,
         day,
-        changed_by: parse_optional(&wire_scope.changed_by_id, |id| common::actor_id("scope.changed_by_id", id))?,
-        cancel_new: wire_scope.cancel_new,
+        changed_by: parse_optional(&asked.changed_by_id, |id| common::actor_id("scope.changed_by_id", id))?,
+        cancel_new: asked.cancel_new,
     })
 }
 
 pub(super) fn parse_undo_request(request: &v1::ApplyRestoreRequest) -> ApiResult<UndoRequest> {
-    let (scope, at) = parse_scope_and_time(request.scope.as_ref(), request.at_ms)?;
+    let (scope, at) = parse_target(request.scope.as_ref(), request.at_ms)?;
     let seen_digest = match <[u8; 32]>::try_from(request.plan_digest.as_ref()) {
         Ok(digest) => Some(digest),
         Err(_) if request.plan_digest.is_empty() => None,
@@ -136,7 +131,7 @@ pub(super) fn plan_responses(
     plan: &UndoPlan,
     names: &PlanNames,
     as_of: Option<v1::AsOf>,
-) -> Vec<Result<v1::PlanRestoreResponse, Status>> {
+) -> Vec<Reply<v1::PlanRestoreResponse>> {
     use v1::plan_restore_response::Part;
     let items = plan.items.iter().map(|one| Part::Item(item_to_wire(one, names)));
     let parts = items.chain([Part::Summary(summary_to_wire(plan, as_of))]);
@@ -148,7 +143,7 @@ pub(super) fn remaining_item_responses(
     plan: &UndoPlan,
     names: &PlanNames,
     as_of: Option<v1::AsOf>,
-) -> Vec<Result<v1::ApplyRestoreResponse, Status>> {
+) -> Vec<Reply<v1::ApplyRestoreResponse>> {
     use v1::apply_restore_response::Part;
     let items = plan.items.iter().map(|one| Part::Left(item_to_wire(one, names)));
     let parts = items.chain([Part::Summary(summary_to_wire(plan, as_of))]);
@@ -170,15 +165,8 @@ fn summary_to_wire(plan: &UndoPlan, as_of: Option<v1::AsOf>) -> v1::RestoreSumma
         count: denied.count,
         roles: denied.roles.iter().map(|role| crate::grpc::convert::role_name(*role).to_owned()).collect(),
     });
-    v1::RestoreSummary {
-        as_of,
-        returns,
-        cancels,
-        left,
-        denied: denied.collect(),
-        plan_digest: plan.digest().to_vec().into(),
-        level_needed: 0,
-    }
+    let plan_digest = plan.digest().to_vec().into();
+    v1::RestoreSummary { as_of, returns, cancels, left, denied: denied.collect(), plan_digest, level_needed: 0 }
 }
 
 fn item_to_wire(item: &PlanItem, names: &PlanNames) -> v1::RestoreItem {

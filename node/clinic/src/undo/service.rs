@@ -56,7 +56,7 @@ impl rpc::public::HistoryService for PublicServices {
     type PlanRestoreStream = ResponseStream<v1::PlanRestoreResponse>;
 
     async fn plan_restore(&self, request: call::PlanRestore) -> Reply<Self::PlanRestoreStream> {
-        let (scope, at) = convert::parse_scope_and_time(request.get_ref().scope.as_ref(), request.get_ref().at_ms)?;
+        let (scope, at) = convert::parse_target(request.get_ref().scope.as_ref(), request.get_ref().at_ms)?;
         let (actor, as_of) = self.begin_default_read(&request).await?;
         // Cheap checks fail the call itself. The search runs inside the stream, because it may outlast the caller's response
         // timeout.

@@ -6,7 +6,9 @@ use super::drill::{DRILLS_READ_MAX, LatestDrillResults, module_name};
 use crate::backup::copies::BackupCopy;
 use bytes::Bytes;
 use plantao_net::time::millis;
+use plantao_node_clinic::grpc::convert::invalid;
 use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingChunksCursor};
+use plantao_node_clinic::map_variants;
 use plantao_node_clinic::pipeline::{Error, Requests};
 pub(super) use plantao_node_rules::Actor;
 use plantao_node_rules::ops::backup::{
@@ -26,13 +28,7 @@ const PAGE_IMAGES_MAX: usize = 256;
 const PAGE_CHUNKS: usize = 2_000;
 
 pub(super) const fn archive_state_to_wire(state: ArchiveState) -> v1::ArchiveState {
-    match state {
-        ArchiveState::Starting => v1::ArchiveState::Starting,
-        ArchiveState::Running => v1::ArchiveState::Running,
-        ArchiveState::Paused => v1::ArchiveState::Paused,
-        ArchiveState::Failing => v1::ArchiveState::Failing,
-        ArchiveState::Disabled => v1::ArchiveState::Disabled,
-    }
+    map_variants!(state, ArchiveState => v1::ArchiveState { Starting, Running, Paused, Failing, Disabled })
 }
 
 pub(super) fn archive_status(
@@ -47,17 +43,14 @@ pub(super) fn archive_status(
     let copies = BackupCopy::read_all(&**requests.state(), now)?.into_iter().map(|backup| copy_to_wire(&backup));
     let backlog = images.nodes.iter().find(|one| one.node == requests.node()).map(|one| &one.backlog);
     let backlog_time = backlog.and_then(|backlog| backlog.estimated_time).unwrap_or_default();
+    let periods = status.periods.iter().map(|one| v1::ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms });
     Ok(v1::GetArchiveResponse {
         node_id: requests.node().get(),
         node_name: node.name.clone(),
         unsealed: !requests.keyring().is_sealed(),
         now_ms: now.millis(),
         state: archive_state_to_wire(status.state).into(),
-        periods: status
-            .periods
-            .iter()
-            .map(|one| v1::ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms })
-            .collect(),
+        periods: periods.collect(),
         bytes: status.bytes,
         first_network_key: status.head.as_ref().map(|head| head.original_cluster_key().to_string()).unwrap_or_default(),
         network_key: status.head.map(|head| head.grant.cluster_key.to_string()).unwrap_or_default(),
@@ -155,10 +148,7 @@ pub(super) fn list_image_chunks(requests: &Requests, token: &[u8]) -> Result<v1:
 pub(super) const END_IMAGE_WAIT: Command = Command::EndImageWait(plantao_node_rules::ops::backup::EndImageWait);
 
 pub(super) fn parse_chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
-    bytes
-        .try_into()
-        .map(ChunkId::from_bytes)
-        .map_err(|_| Error::Invalid { field: "id", why: Phrase("service-must-32-bytes") })
+    bytes.try_into().map(ChunkId::from_bytes).or_else(|_| invalid("id", Phrase("service-must-32-bytes")))
 }
 
 /// Builds the command that gives up the requested chunks that no node can supply. Returns `None` if all can be supplied.
@@ -167,7 +157,7 @@ pub(super) async fn give_up_chunks_command(
     request: &v1::GiveUpChunksRequest,
 ) -> Result<Option<Command>, Error> {
     if request.ids.len() > LOST_CHUNKS_MAX {
-        return Err(Error::Invalid { field: "ids", why: Phrase("service-must-at-most-256") });
+        return invalid("ids", Phrase("service-must-at-most-256"));
     }
     let mut lost = Vec::new();
     for id in &request.ids {
@@ -187,7 +177,7 @@ pub(super) fn parse_page_token(token: &[u8]) -> Result<MissingChunksCursor, Erro
         [] => Ok(MissingChunksCursor::Booked),
         [b'i', rest @ ..] => after(rest).map(MissingChunksCursor::Images),
         [b'b', rest @ ..] => after(rest).map(MissingChunksCursor::Backups),
-        _ => Err(Error::Invalid { field: "page_token", why: Phrase("service-not-from-list") }),
+        _ => invalid("page_token", Phrase("service-not-from-list")),
     }
 }
 
@@ -224,12 +214,8 @@ pub(super) fn note_copy_command(request: v1::NoteCopyRequest, actor: &Actor) -> 
     });
     let period = copy.period.unwrap_or_default();
     let [start, end] = [period.from_ms, period.to_ms].map(ClusterTime::saturating_from_millis);
-    let content = CopyContent {
-        location: copy.place,
-        period: Interval { start, end },
-        bytes: copy.bytes,
-        missing_chunks: copy.missing_chunks,
-    };
+    let period = Interval { start, end };
+    let content = CopyContent { location: copy.place, period, bytes: copy.bytes, missing_chunks: copy.missing_chunks };
     let copy = CopyId::from_bytes(parse_id("copy.id", &copy.id)?);
     match medium {
         Some(medium) => {
@@ -249,9 +235,9 @@ pub(super) fn copy_event_commands(
     let (oldest_read_age_ms, has_repaired) = (request.oldest_read_age_ms, request.repaired);
     let checked = |trial| vec![CopyEvent::Checked(CopyCheck { oldest_read_age_ms, trial, has_repaired })];
     let events = match request.event() {
-        v1::CopyEvent::Unspecified => return Err(Error::Invalid { field: "event", why: Phrase("request-missing") }),
+        v1::CopyEvent::Unspecified => return invalid("event", Phrase("request-missing")),
         v1::CopyEvent::Failed if request.failure_code == 0 => {
-            return Err(Error::Invalid { field: "failure_code", why: Phrase("request-missing") });
+            return invalid("failure_code", Phrase("request-missing"));
         }
         v1::CopyEvent::Failed => vec![CopyEvent::Failed(request.failure_code)],
         v1::CopyEvent::PluggedIn if is_unattended => vec![CopyEvent::PluggedIn],
@@ -273,13 +259,9 @@ fn parse_id(field: &'static str, bytes: &[u8]) -> Result<[u8; 16], Error> {
 }
 
 const fn scenario_to_wire(scenario: DrillScenario) -> v1::DrillScenario {
-    match scenario {
-        DrillScenario::Deletion => v1::DrillScenario::Deletion,
-        DrillScenario::Corruption => v1::DrillScenario::Corruption,
-        DrillScenario::Ransomware => v1::DrillScenario::Ransomware,
-        DrillScenario::NetworkLoss => v1::DrillScenario::NetworkLoss,
-        DrillScenario::StorageFailure => v1::DrillScenario::StorageFailure,
-    }
+    map_variants!(scenario, DrillScenario => v1::DrillScenario {
+        Deletion, Corruption, Ransomware, NetworkLoss, StorageFailure,
+    })
 }
 
 pub(super) fn parse_scenario(wire: v1::DrillScenario) -> Result<DrillScenario, Error> {

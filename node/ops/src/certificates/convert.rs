@@ -9,15 +9,13 @@ use plantao_proto::admin::v1;
 use plantao_text::Phrase;
 
 pub(super) fn admit_certificate_command(request: &v1::AdmitCertificateRequest) -> Result<Command, Error> {
-    Ok(Command::AdmitCertificate(AdmitCertificate(parse_certificate(
-        &request.certificate.clone().unwrap_or_default(),
-    )?)))
+    let certificate = parse_certificate(&request.certificate.clone().unwrap_or_default())?;
+    Ok(Command::AdmitCertificate(AdmitCertificate(certificate)))
 }
 
 pub(super) fn revoke_certificates_command(request: &v1::RevokeCertificatesRequest) -> Result<Command, Error> {
-    Ok(Command::RevokeCertificates(RevokeCertificates(
-        request.certificates.iter().map(parse_certificate).collect::<Result<_, _>>()?,
-    )))
+    let certificates = request.certificates.iter().map(parse_certificate).collect::<Result<_, _>>()?;
+    Ok(Command::RevokeCertificates(RevokeCertificates(certificates)))
 }
 
 fn parse_certificate(wire: &v1::Certificate) -> Result<Certificate, Error> {

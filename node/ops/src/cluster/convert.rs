@@ -43,12 +43,7 @@ pub(crate) fn member_to_wire(
         behind_ms: behind.map(millis),
         clock_offset_ms: member.clock.map(|clock| clock.offset_ms),
         clock_uncertainty_ms: member.clock.map(|clock| millis(clock.uncertainty)),
-        medium: String::new(),
-        disk_fails: false,
-        is_locked: false,
-        may_hold_old_keys: false,
-        lacks_evidence: false,
-        has_stand_in: false,
+        ..admin::Member::default()
     }
 }
 

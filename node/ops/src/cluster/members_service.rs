@@ -4,7 +4,8 @@ use crate::health::node_components::NodeComponents;
 use crate::members::{MembershipReconciler, convert};
 use crate::operator::operator_of;
 use plantao_node_base::entropy::SharedEntropy;
-use plantao_node_clinic::pipeline::Requests;
+use plantao_node_clinic::pipeline::{Error, Requests};
+use plantao_node_rules::rows;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
@@ -30,11 +31,11 @@ impl MembersServices {
 
 impl rpc::admin::MembersService for MembersServices {
     async fn get_members(&self, request: call::GetMembers) -> Reply<v1::GetMembersResponse> {
-        let count = convert::count_reliant_files(&self.members, request.get_ref().count_files_of);
-        let reliance = count.await?;
+        let reliance = convert::count_reliant_files(&self.members, request.get_ref().count_files_of).await?;
         let (status, plan) = self.members.plan()?;
         let nodes = convert::list_joined_nodes(&**self.requests.state(), &status, &self.members)?;
-        let layout_version = convert::layout_version(self.requests.view())?;
+        let layout_version = rows::layout(self.requests.view()).map_err(Error::from)?.version;
+        let steps = if status.is_leader() { &plan.pending[..] } else { &[] };
         let after = self.members.replace_silent_after();
         Ok(v1::GetMembersResponse {
             cluster_id: self.components.node.cluster.as_bytes().to_vec().into(),
@@ -46,11 +47,7 @@ impl rpc::admin::MembersService for MembersServices {
             layout_version,
             nodes,
             reliance,
-            steps: if status.is_leader() {
-                plan.pending.iter().map(convert::pending_change_to_wire).collect()
-            } else {
-                Vec::new()
-            },
+            steps: steps.iter().map(convert::pending_change_to_wire).collect(),
             now_ms: self.requests.clock().now().millis(),
             replace_silent_after_ms: after.map_or(0, plantao_net::time::millis),
         })

@@ -1,6 +1,7 @@
 //! The admin calls for status, state digests, leadership transfer and join tokens.
 
 use super::convert;
+use crate::gateway::admin_service::convert::gateway_to_wire;
 use crate::health::claims::JudgedClaim;
 use crate::health::diagnosis;
 use crate::health::diagnosis::LogAges;
@@ -44,15 +45,12 @@ impl AdminServices {
         let (requests, components) = (findings.parts.requests.clone(), findings.parts.components.clone());
         Self { requests, components, entropy, findings, log_ages }
     }
-
-    fn certificate_not_after(&self) -> i64 {
-        self.components.certificate.borrow().not_after.saturating_mul(1000)
-    }
 }
 
 impl rpc::admin::ClusterService for AdminServices {
     async fn get_status(&self, _: call::GetStatus) -> Reply<v1::GetStatusResponse> {
-        let status = self.requests.consensus().status();
+        let consensus = self.requests.consensus();
+        let status = consensus.status();
         let described = self.requests.all_nodes()?;
         let me = status.node;
         let mut unproved = self.components.claims.members_without_evidence(&status)?;
@@ -65,30 +63,25 @@ impl rpc::admin::ClusterService for AdminServices {
         let members = status.members.iter().map(|member| {
             let described = described.iter().find(|(id, _)| id.get() == member.id).map(|(_, row)| &row.description);
             let behind = member.matched.map(|matched| self.log_ages.age_of_entry_after(matched, Instant::now()));
-            let disk_fails = self.requests.consensus().disk_fault(member.id).is_some();
+            let disk_fails = consensus.disk_fault(member.id).is_some();
             let lock = self.components.locks.may_hold_old_keys(member.id).ok().flatten();
-            let is_locked = lock.is_some();
-            let may_hold_old_keys = lock == Some(true);
+
             v1::Member {
                 medium: crate::members::declared_medium(self.requests.view(), member.id).unwrap_or_default(),
                 disk_fails,
-                is_locked,
-                may_hold_old_keys,
+                is_locked: lock.is_some(),
+                may_hold_old_keys: lock == Some(true),
                 lacks_evidence: unproved.contains(&member.id),
-                has_stand_in: self.requests.consensus().is_temporary_relay(member.id),
+                has_stand_in: consensus.is_temporary_relay(member.id),
                 ..convert::member_to_wire(member, described, status.leader, behind)
             }
         });
-        let links = links::known_links(self.requests.consensus(), &status);
+        let links = links::known_links(consensus, &status);
         let voter = status.members.iter().any(|member| member.id == me && member.voter);
-        let contact = self.requests.consensus().time_since_leader_contact();
+        let contact = consensus.time_since_leader_contact();
         let now_ms = self.requests.clock().now().millis();
         let lead = self.requests.leadership_policy()?;
-        let lead = policy_to_wire(
-            &lead,
-            self.requests.consensus().cluster_time(),
-            self.requests.consensus().elections_enabled(),
-        );
+        let lead = policy_to_wire(&lead, consensus.cluster_time(), consensus.elections_enabled());
         let images = self.findings.parts.chunk_maintenance.cluster_report().await?;
         Ok(v1::GetStatusResponse {
             cluster_id: self.components.node.cluster.as_bytes().to_vec().into(),
@@ -108,7 +101,7 @@ impl rpc::admin::ClusterService for AdminServices {
             members: members.collect(),
             version: env!("CARGO_PKG_VERSION").to_string(),
             now_ms,
-            certificate_not_after_ms: self.certificate_not_after(),
+            certificate_not_after_ms: self.components.certificate.borrow().not_after.saturating_mul(1000),
             engine: self.components.engine.to_string(),
             uptime_ms: millis(self.components.started_at.elapsed()),
             leader_contact_ms: contact.map_or(u64::MAX, millis),
@@ -119,10 +112,10 @@ impl rpc::admin::ClusterService for AdminServices {
             links: links.iter().map(|link| links::link_to_wire(link, now_ms)).collect(),
             images: Some(convert::image_copies_to_wire(&images)),
             lead: Some(lead),
-            door: Some(crate::gateway::admin_service::convert::gateway_to_wire(&self.components.gateway)?),
-            lost_hub_node_id: self.requests.consensus().reachability().lost_relay().unwrap_or(0),
+            door: Some(gateway_to_wire(&self.components.gateway)?),
+            lost_hub_node_id: consensus.reachability().lost_relay().unwrap_or(0),
             format_level: self.requests.format_level()?,
-            format_level_max: self.requests.consensus().levels().newest_level(),
+            format_level_max: consensus.levels().newest_level(),
         })
     }
 

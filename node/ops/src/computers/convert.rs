@@ -7,6 +7,7 @@ use plantao_node_clinic::directory::units;
 use plantao_node_clinic::grpc::convert;
 use plantao_node_clinic::grpc::convert::{ApiResult, Reading, id_to_wire};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
+use plantao_node_clinic::map_variants;
 use plantao_node_clinic::pipeline::{Draft, Error, Requests, WriteResult};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::security::computers::{
@@ -41,11 +42,8 @@ pub(super) async fn renew_account_draft(requests: &Requests, message: &v1::Renew
 }
 
 pub(super) fn change_computer_draft(message: &v1::ChangeComputerRequest) -> ApiResult<Draft> {
-    let change = ChangeComputer {
-        computer: parse_computer_name(&message.name)?,
-        quota_bytes: message.quota_bytes,
-        interval_ms: message.every_ms,
-    };
+    let computer = parse_computer_name(&message.name)?;
+    let change = ChangeComputer { computer, quota_bytes: message.quota_bytes, interval_ms: message.every_ms };
     Ok(Draft::Plain(Command::ChangeComputer(change)))
 }
 
@@ -54,10 +52,8 @@ pub(super) fn remove_computer_draft(message: &v1::RemoveComputerRequest) -> ApiR
 }
 
 pub(super) fn allow_pruning_draft(message: &v1::AllowPruningRequest) -> ApiResult<Draft> {
-    Ok(Draft::Plain(Command::AllowPruning(AllowPruning {
-        computer: parse_computer_name(&message.name)?,
-        for_ms: message.for_ms,
-    })))
+    let computer = parse_computer_name(&message.name)?;
+    Ok(Draft::Plain(Command::AllowPruning(AllowPruning { computer, for_ms: message.for_ms })))
 }
 
 pub(super) fn restore_deleted_draft(message: &v1::RestoreDeletedRequest) -> ApiResult<Draft> {
@@ -82,10 +78,8 @@ pub(super) fn decline_handover_draft(message: &v1::DeclineHandoverRequest) -> Ap
 }
 
 pub(super) fn collect_secrets_draft(message: &v1::CollectSecretsRequest, is_trial: bool) -> ApiResult<Draft> {
-    Ok(Draft::Plain(Command::CollectSecrets(CollectSecrets {
-        computer: parse_computer_name(&message.name)?,
-        is_trial,
-    })))
+    let computer = parse_computer_name(&message.name)?;
+    Ok(Draft::Plain(Command::CollectSecrets(CollectSecrets { computer, is_trial })))
 }
 
 /// Returns `None` if the rules rejected the handover of the passwords.
@@ -111,18 +105,12 @@ pub(super) async fn list_computers(
     let now = requests.consensus().cluster_time();
     let by_links_ms = chunk_maintenance.shortest_backlog_time()?.and_then(|time| u64::try_from(time.as_millis()).ok());
     let mut list = v1::ListComputersResponse { as_of, ..Default::default() };
-    for (row, status_of_backup) in
-        status::backup_statuses(requests, ComputerAccounts::new(requests).list_computers(&actor).await?)?
-    {
-        let time_left_ms = status::copy_time_left_ms(view, &row, status_of_backup.waiting_bytes, by_links_ms, now)?;
+    let computers = ComputerAccounts::new(requests).list_computers(&actor).await?;
+    for (row, backup) in status::backup_statuses(requests, computers)? {
+        let time_left_ms = status::copy_time_left_ms(view, &row, backup.waiting_bytes, by_links_ms, now)?;
         let unit = units::unit_slug(view, row.unit)?;
-        let needs_script = status::needs_new_script(view, &row, status_of_backup)?;
-        list.computers.push(v1::Computer {
-            unit,
-            needs_script,
-            time_left_ms,
-            ..computer_to_wire(&row, status_of_backup, now)
-        });
+        let needs_script = status::needs_new_script(view, &row, backup)?;
+        list.computers.push(v1::Computer { unit, needs_script, time_left_ms, ..computer_to_wire(&row, backup, now) });
     }
     let status = requests.consensus().status();
     for (node, server) in plantao_node_rules::security::computers::rows::restic_servers(view)? {
@@ -161,32 +149,28 @@ fn unit_of(requests: &Requests, node: NodeId) -> ApiResult<bytes::Bytes> {
     Ok(rows::effective_served_unit(requests.view(), node)?.map(|unit| id_to_wire(unit.as_bytes())).unwrap_or_default())
 }
 
-fn computer_to_wire(row: &ComputerRow, status_of_backup: BackupStatus, now: ClusterTime) -> v1::Computer {
+fn computer_to_wire(row: &ComputerRow, backup: BackupStatus, now: ClusterTime) -> v1::Computer {
     let millis = |time: Option<ClusterTime>| time.map_or(0, ClusterTime::millis);
-    let state = match status_of_backup.state {
-        ComputerBackupState::NoBackup => v1::BackupState::NoBackup,
-        ComputerBackupState::Protected => v1::BackupState::Protected,
-        ComputerBackupState::OnlyInUnit => v1::BackupState::OnlyInUnit,
-        ComputerBackupState::NeedsRepair => v1::BackupState::NeedsRepair,
-        ComputerBackupState::Removed => v1::BackupState::Removed,
-    };
+    let state = map_variants!(backup.state, ComputerBackupState => v1::BackupState {
+        NoBackup, Protected, OnlyInUnit, NeedsRepair, Removed,
+    });
     v1::Computer {
         name: row.name.clone(),
         id: id_to_wire(row.id.as_bytes()),
         unit_id: id_to_wire(row.unit.as_bytes()),
         state: state.into(),
         added_at_ms: row.added_at.millis(),
-        last_backup_ms: millis(status_of_backup.last_backup),
-        last_protected_ms: millis(status_of_backup.last_protected),
+        last_backup_ms: millis(backup.last_backup),
+        last_protected_ms: millis(backup.last_protected),
         every_ms: row.interval_ms,
-        late: status_of_backup.is_late,
+        late: backup.is_late,
         failed_at_ms: millis(row.failed_at),
-        account_expired: status_of_backup.is_expired,
+        account_expired: backup.is_expired,
         quota_bytes: row.quota_bytes,
         used_bytes: row.used_bytes,
         deleted_files: row.deleted_files,
         deleted_bytes: row.deleted_bytes,
-        waiting_bytes: status_of_backup.waiting_bytes,
+        waiting_bytes: backup.waiting_bytes,
         pruning_until_ms: millis(row.pruning_until.filter(|_| row.may_prune(now))),
         restorable_until_ms: millis(row.restorable_until()),
         lost_files: row.damage.map_or(0, |damage| damage.files).saturating_add(row.missing_pack_count()),

@@ -52,6 +52,7 @@ impl rpc::public::ComputerService for ComputerServices {
         confirm_handover: ConfirmHandoverRequest => wire::confirm_handover_draft;
         decline_handover: DeclineHandoverRequest => wire::decline_handover_draft;
     }
+
     async fn add_computer(&self, request: call::AddComputer) -> Reply<v1::AddComputerResponse> {
         let draft = wire::add_computer_draft(&self.requests, request.get_ref()).await;
         Ok(v1::AddComputerResponse { outcome: self.write(&request, |_| draft).await? })

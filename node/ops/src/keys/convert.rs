@@ -1,6 +1,5 @@
 //! Converts the request for a key rotation.
 
-use plantao_node_rules::NodeId;
 use plantao_node_rules::security::rotation::RotationCause;
 use plantao_proto::admin::v1;
 
@@ -11,8 +10,4 @@ pub(super) fn rotation_cause(request: &v1::ProposeRotationRequest) -> RotationCa
         (false, false) if request.not_exposed => RotationCause::NotExposed,
         (false, false) => RotationCause::Exposed,
     }
-}
-
-pub(super) fn named_unit_ids(request: &v1::ProposeRotationRequest) -> Vec<NodeId> {
-    request.units.iter().copied().map(NodeId).collect()
 }

@@ -7,6 +7,7 @@ use plantao_node_clinic::grpc::convert::{actor_id, error_to_status, key_id, pars
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::transport::peer_identity;
+use plantao_node_rules::NodeId;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc;
@@ -41,14 +42,10 @@ impl rpc::admin::KeyService for KeyServices {
         let cost = self.slots().map_err(to_status)?.passphrase_cost();
         let _turn = self.stretching_permit.acquire().await;
         let privacy = Privacy::new(&self.requests);
-        let proposing = privacy.propose_rotation(
-            operator,
-            &message.paper,
-            convert::rotation_cause(message),
-            convert::named_unit_ids(message),
-            cost,
-        );
-        let (root, recovery_key) = proposing.await.map_err(to_status)?;
+        let cause = convert::rotation_cause(message);
+        let units = message.units.iter().copied().map(NodeId).collect();
+        let (root, recovery_key) =
+            privacy.propose_rotation(operator, &message.paper, cause, units, cost).await.map_err(to_status)?;
         Ok(v1::ProposeRotationResponse {
             rotation_id: root.as_bytes().to_vec().into(),
             paper: recovery_key.to_string(),
@@ -63,10 +60,8 @@ impl rpc::admin::KeyService for KeyServices {
         let person =
             parse_optional(&message.confirm_person_id, |id| actor_id("confirm_person_id", id)).map_err(to_status)?;
         let _turn = self.stretching_permit.acquire().await;
-        let root = Privacy::new(&self.requests)
-            .decrypt_with_recovery_key(&message.paper, proposed)
-            .await
-            .map_err(to_status)?;
+        let privacy = Privacy::new(&self.requests);
+        let root = privacy.decrypt_with_recovery_key(&message.paper, proposed).await.map_err(to_status)?;
         if proposed.is_some() {
             let state = Arc::clone(self.requests.state());
             let stored =
@@ -75,17 +70,11 @@ impl rpc::admin::KeyService for KeyServices {
                 Status::internal(format!("the new root key cannot be stored: {error:#}; check the disk"))
             })?;
         }
-        Privacy::new(&self.requests)
-            .record_recovery_key_check(operator, proposed)
-            .await
-            .and_then(|noted| noted.confirmed_version())
-            .map_err(to_status)?;
+        let noted = privacy.record_recovery_key_check(operator, proposed).await;
+        noted.and_then(|noted| noted.confirmed_version()).map_err(to_status)?;
         if let Some(person) = person.filter(|_| proposed.is_none()) {
-            Privacy::new(&self.requests)
-                .confirm_person_by_recovery_key(operator, person)
-                .await
-                .and_then(|done| done.confirmed_version())
-                .map_err(to_status)?;
+            let confirmed = privacy.confirm_person_by_recovery_key(operator, person).await;
+            confirmed.and_then(|done| done.confirmed_version()).map_err(to_status)?;
         }
         Ok(v1::CheckPaperResponse {})
     }

@@ -1,14 +1,16 @@
 //! Converts leadership requests and history between protobuf messages and the rules' types.
 
 use crate::leadership::Handover;
-use plantao_node_clinic::grpc::convert::parse_upcoming_time;
+use plantao_node_clinic::grpc::convert::{ApiResult, parse_upcoming_time};
+use plantao_node_clinic::map_variants;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::model::limits::REASON_BYTES_MAX;
 use plantao_node_rules::ops::leadership::{
-    LEADER_CHANGES_MAX, LeaderChangeCause, LeaderChangeKind, LeaderChangeRow, LeadershipPolicy, LeadershipPolicyChange,
-    PauseWindow,
+    LEADER_CHANGES_MAX, LeaderChangeCause, LeaderChangeKind, LeaderChangeRow, LeadershipPolicy,
+    LeadershipPolicyChange as PolicyChange, PauseWindow,
 };
+use plantao_node_rules::ops::notices::merge_outages;
 use plantao_node_rules::recovery::RecoveryRow;
 use plantao_node_rules::rows::AuditPosition;
 use plantao_node_rules::{ClusterTime, NodeId, View, rows};
@@ -16,8 +18,10 @@ use plantao_node_store::storage::state::StateStore;
 use plantao_proto::admin::v1;
 use plantao_text::Phrase;
 
+type Nodes = [(NodeId, NodeRow)];
+
 /// Parses an operator's request for a switchover.
-pub(crate) fn parse_handover(request: &v1::TransferLeadershipRequest) -> Result<Handover, Error> {
+pub(crate) fn parse_handover(request: &v1::TransferLeadershipRequest) -> ApiResult<Handover> {
     if request.failback && request.to_node_id != 0 {
         return Err(Error::Invalid { field: "to_node_id", why: Phrase("service-failback-always-goes-to-preferred") });
     }
@@ -33,10 +37,10 @@ pub(crate) fn parse_handover(request: &v1::TransferLeadershipRequest) -> Result<
 /// Lists the changes of leader since `since_ms`, newest first.
 pub(super) fn leader_change_history(
     state: &dyn StateStore,
-    nodes: &[(NodeId, NodeRow)],
+    nodes: &Nodes,
     limit: u32,
     since_ms: i64,
-) -> Result<Vec<v1::LeadershipChange>, Error> {
+) -> ApiResult<Vec<v1::LeadershipChange>> {
     let limit = usize::try_from(limit).unwrap_or(LEADER_CHANGES_MAX).min(LEADER_CHANGES_MAX);
     let found = rows::leader_changes(state, limit)?;
     let recent = found.iter().filter(|row| since_ms == 0 || row.at.millis() >= since_ms);
@@ -46,19 +50,15 @@ pub(super) fn leader_change_history(
 /// Lists the quorum recoveries since `since_ms`, newest first.
 pub(super) fn list_quorum_recoveries(
     state: &dyn StateStore,
-    nodes: &[(NodeId, NodeRow)],
+    nodes: &Nodes,
     since_ms: i64,
-) -> Result<Vec<v1::QuorumRecovery>, Error> {
+) -> ApiResult<Vec<v1::QuorumRecovery>> {
     let kept = rows::cluster(state)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     let recent = kept.iter().rev().filter(|row| since_ms == 0 || row.at.millis() >= since_ms);
     recent.map(|row| recovery_to_wire(state, nodes, row)).collect()
 }
 
-fn recovery_to_wire(
-    state: &dyn StateStore,
-    nodes: &[(NodeId, NodeRow)],
-    row: &RecoveryRow,
-) -> Result<v1::QuorumRecovery, Error> {
+fn recovery_to_wire(state: &dyn StateStore, nodes: &Nodes, row: &RecoveryRow) -> ApiResult<v1::QuorumRecovery> {
     let recorded = &row.recovery;
     let after = AuditPosition { index: recorded.last_index.saturating_add(1), ordinal: 0 };
     let last_write = rows::newest_audit_entries(state, Some(after), 1)?;
@@ -74,12 +74,12 @@ fn recovery_to_wire(
     })
 }
 
-fn node_name(node: NodeId, nodes: &[(NodeId, NodeRow)]) -> String {
+fn node_name(node: NodeId, nodes: &Nodes) -> String {
     let known = nodes.iter().find(|(id, _)| *id == node);
     known.map(|(_, row)| row.description.name.clone()).unwrap_or_default()
 }
 
-fn leader_change_to_wire(row: &LeaderChangeRow, nodes: &[(NodeId, NodeRow)]) -> v1::LeadershipChange {
+fn leader_change_to_wire(row: &LeaderChangeRow, nodes: &Nodes) -> v1::LeadershipChange {
     let name = |node| node_name(node, nodes);
     let recorded = &row.report;
     v1::LeadershipChange {
@@ -107,22 +107,13 @@ fn change_kind_to_wire(kind: LeaderChangeKind) -> v1::LeadKind {
 }
 
 fn change_cause_to_wire(cause: LeaderChangeCause) -> v1::LeadCause {
-    match cause {
-        LeaderChangeCause::Silence => v1::LeadCause::Silence,
-        LeaderChangeCause::Start => v1::LeadCause::Start,
-        LeaderChangeCause::HandedOver => v1::LeadCause::HandedOver,
-        LeaderChangeCause::Switchover => v1::LeadCause::Switchover,
-        LeaderChangeCause::Scheduled => v1::LeadCause::Scheduled,
-        LeaderChangeCause::Failback => v1::LeadCause::Failback,
-        LeaderChangeCause::Preferred => v1::LeadCause::Preferred,
-        LeaderChangeCause::Drain => v1::LeadCause::Drain,
-        LeaderChangeCause::Clock => v1::LeadCause::Clock,
-        LeaderChangeCause::Failover => v1::LeadCause::Failover,
-    }
+    map_variants!(cause, LeaderChangeCause => v1::LeadCause {
+        Silence, Start, HandedOver, Switchover, Scheduled, Failback, Preferred, Drain, Clock, Failover,
+    })
 }
 
 /// Checks the reason in advance. It enters the log only once this node leads, and a rejection then would come too late.
-pub(super) fn check_reason(reason: &str) -> Result<(), Error> {
+pub(super) fn check_reason(reason: &str) -> ApiResult<()> {
     if reason.len() > REASON_BYTES_MAX || reason.chars().any(char::is_control) {
         return Err(Error::Invalid { field: "reason", why: Phrase("service-at-most-200-bytes") });
     }
@@ -133,30 +124,27 @@ pub(super) fn check_reason(reason: &str) -> Result<(), Error> {
 pub(super) fn parse_policy_change(
     change: Option<v1::set_lead_policy_request::Change>,
     now: ClusterTime,
-) -> Result<LeadershipPolicyChange, Error> {
+) -> ApiResult<PolicyChange> {
     use v1::set_lead_policy_request::Change;
     let node = |field, id: u64| if id == 0 { Err(missing_field(field)) } else { Ok(NodeId(id)) };
     let time = |field, ms: i64| if ms == 0 { Err(missing_field(field)) } else { parse_upcoming_time(field, ms, now) };
     let some = |id: u64| (id != 0).then_some(NodeId(id));
     Ok(match change.ok_or_else(|| missing_field("change"))? {
-        Change::PreferNodeId(id) => LeadershipPolicyChange::Prefer { node: some(id) },
-        Change::PauseUntilMs(ms) => LeadershipPolicyChange::Pause { until: time("pause_until_ms", ms)? },
-        Change::Resume(_) => LeadershipPolicyChange::Resume,
-        Change::MaintenanceUntilMs(ms) => {
-            LeadershipPolicyChange::StartMaintenance { until: time("maintenance_until_ms", ms)? }
-        }
-        Change::StopMaintenance(_) => LeadershipPolicyChange::StopMaintenance,
-        Change::NodeMaintenance(wanted) => LeadershipPolicyChange::StartNodeMaintenance {
+        Change::PreferNodeId(id) => PolicyChange::Prefer { node: some(id) },
+        Change::PauseUntilMs(ms) => PolicyChange::Pause { until: time("pause_until_ms", ms)? },
+        Change::Resume(_) => PolicyChange::Resume,
+        Change::MaintenanceUntilMs(ms) => PolicyChange::StartMaintenance { until: time("maintenance_until_ms", ms)? },
+        Change::StopMaintenance(_) => PolicyChange::StopMaintenance,
+        Change::NodeMaintenance(wanted) => PolicyChange::StartNodeMaintenance {
             node: node("node_maintenance.node_id", wanted.node_id)?,
             until: time("node_maintenance.until_ms", wanted.until_ms)?,
         },
-        Change::DrainNodeId(id) => LeadershipPolicyChange::Drain { node: node("drain_node_id", id)? },
-        Change::UndrainNodeId(id) => LeadershipPolicyChange::Undrain { node: node("undrain_node_id", id)? },
-        Change::Schedule(schedule) => LeadershipPolicyChange::Schedule {
-            at: time("schedule.at_ms", schedule.at_ms)?,
-            to: some(schedule.to_node_id),
-        },
-        Change::CancelSchedule(_) => LeadershipPolicyChange::CancelSchedule,
+        Change::DrainNodeId(id) => PolicyChange::Drain { node: node("drain_node_id", id)? },
+        Change::UndrainNodeId(id) => PolicyChange::Undrain { node: node("undrain_node_id", id)? },
+        Change::Schedule(schedule) => {
+            PolicyChange::Schedule { at: time("schedule.at_ms", schedule.at_ms)?, to: some(schedule.to_node_id) }
+        }
+        Change::CancelSchedule(_) => PolicyChange::CancelSchedule,
     })
 }
 
@@ -198,24 +186,13 @@ pub(crate) fn policy_to_wire(policy: &LeadershipPolicy, now: ClusterTime, stands
     }
 }
 
-pub(super) fn list_stoppages(
-    view: &dyn View,
-    nodes: &[(NodeId, NodeRow)],
-    since_ms: i64,
-) -> Result<Vec<v1::Stoppage>, Error> {
-    let found = plantao_node_rules::ops::notices::merge_outages(&rows::outages(
-        view,
-        ClusterTime::saturating_from_millis(since_ms),
-    )?);
+pub(super) fn list_stoppages(view: &dyn View, nodes: &Nodes, since_ms: i64) -> ApiResult<Vec<v1::Stoppage>> {
+    let found = merge_outages(&rows::outages(view, ClusterTime::saturating_from_millis(since_ms))?);
     let wire = found.into_iter().map(|stoppage| v1::Stoppage {
         start_ms: stoppage.during.start.millis(),
         end_ms: stoppage.during.end.millis(),
         node_id: stoppage.node.map_or(0, |node| node.get()),
-        node_name: nodes
-            .iter()
-            .find(|(id, _)| Some(*id) == stoppage.node)
-            .map(|(_, row)| row.description.name.clone())
-            .unwrap_or_default(),
+        node_name: stoppage.node.map(|node| node_name(node, nodes)).unwrap_or_default(),
     });
     Ok(wire.collect())
 }

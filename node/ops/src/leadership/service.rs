@@ -46,11 +46,8 @@ impl LeadershipServices {
 
     fn check_node_may_go_offline(&self, node: u64) -> Result<(), MembershipRefusal> {
         let status = self.requests.consensus().status();
-        self.members.check_node_may_go_offline(
-            node,
-            self.claims.members_without_evidence(&status)?,
-            &self.claims.serving_units(&status)?,
-        )
+        let unproved = self.claims.members_without_evidence(&status)?;
+        self.members.check_node_may_go_offline(node, unproved, &self.claims.serving_units(&status)?)
     }
 }
 

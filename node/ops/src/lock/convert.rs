@@ -80,10 +80,8 @@ impl rpc::peer::KeeperService for ServerLocks {
         if !self.removal_confirmation_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
             return Err(Status::permission_denied("this node holds no unlock secret for that key"));
         }
-        let removed = self
-            .answer_removal_query(key, request.get_ref().has_closed)
-            .await
-            .map_err(|error| internal_error(error.into()))?;
+        let removed = self.answer_removal_query(key, request.get_ref().has_closed).await;
+        let removed = removed.map_err(|error| internal_error(error.into()))?;
         let removed_node_id = removed.map_or(0, |node| node.get());
         let cluster_id = local_identity.cluster.as_bytes().to_vec().into();
         Ok(v1::FarewellResponse { removed_node_id, cluster_id, incarnation: local_identity.incarnation })
@@ -103,10 +101,8 @@ impl rpc::peer::KeeperService for ServerLocks {
             if !self.admit_within_rate_limit(unit) {
                 return Err(Status::resource_exhausted("that server has just asked to be unlocked"));
             }
-            self.answer_unlock_call(unit, &deposit, &UnlockSecretRequest { routers, attempt, address })
-                .await
-                .map_err(internal_error)?
-                .map(Vec::from)
+            let asked = UnlockSecretRequest { routers, attempt, address };
+            self.answer_unlock_call(unit, &deposit, &asked).await.map_err(internal_error)?.map(Vec::from)
         };
         let refusal = answer.as_ref().err().map(|closure| closure.wire_name().to_owned()).unwrap_or_default();
         Ok(v1::UnlockResponse { secret: answer.unwrap_or_default().into(), refusal })

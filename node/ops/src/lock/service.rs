@@ -2,14 +2,14 @@
 
 use crate::erasure::{exposure_ended_at, node_left_at};
 use crate::lock::{LockSummary, ServerLocks, UnlockEventKind, UnlockedByThiefVerdict};
-use plantao_node_clinic::calls::Calls;
-use plantao_node_clinic::grpc::{caller_of, to_status};
+use crate::operator::authorize_role;
+use plantao_node_clinic::grpc::caller_of;
 use plantao_node_clinic::people::convert::may_see_security_status;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
-use plantao_node_clinic::pipeline::{Caller, Error};
 use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::security::privacy::KeyHolder;
-use plantao_node_rules::{Actor, NodeId, Role, rows};
+use plantao_node_rules::{NodeId, Role, rows};
 use plantao_proto::public::v1;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
@@ -18,22 +18,21 @@ use plantao_text::Phrase;
 
 impl rpc::public::LockService for ServerLocks {
     async fn list_locks(&self, request: call::ListLocks) -> Reply<v1::ListLocksResponse> {
-        authorize_role(self, &caller_of(&request)?, may_see_security_status).await?;
+        authorize_role(self.requests(), &caller_of(&request)?, may_see_security_status).await?;
         let stolen_ms = Some(request.get_ref().since_ms).filter(|since_ms| *since_ms > 0);
         Ok(v1::ListLocksResponse { computers: list_server_locks(self, stolen_ms).await? })
     }
 
     async fn order_lock(&self, request: call::OrderLock) -> Reply<v1::OrderLockResponse> {
         let may_order = |role| matches!(role, Role::Manager | Role::Operator);
-        let actor = authorize_role(self, &caller_of(&request)?, may_order).await?;
+        let actor = authorize_role(self.requests(), &caller_of(&request)?, may_order).await?;
         let unit = NodeId(request.get_ref().node_id);
         let blocks = request.get_ref().block;
         if lock_state(self, unit)? == v1::LockState::NotLocked {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-server-not-locked")));
         }
         let was_blocked = self.unlock_orders_of(unit).is_ok_and(|orders| orders.order.blocks);
-        let (summary, is_logged) =
-            self.block_or_allow_unlock(actor, unit, blocks).await.map_err(|fault| to_status(fault.into()))?;
+        let (summary, is_logged) = self.block_or_allow_unlock(actor, unit, blocks).await.map_err(Error::from)?;
         if !blocks && !was_blocked && summary.as_ref().is_some_and(|summary| summary.is_code_only) {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-no-other-node-can-unlock")));
         }
@@ -41,16 +40,9 @@ impl rpc::public::LockService for ServerLocks {
     }
 }
 
-async fn authorize_role(locks: &ServerLocks, caller: &Caller, is_allowed: fn(Role) -> bool) -> Result<Actor, Error> {
-    let actor =
-        locks.requests().actor_in_role(&Calls::new(locks.requests()).identify_caller(caller).await?, is_allowed)?;
-    if is_allowed(actor.role) { Ok(actor) } else { Err(Error::Denied) }
-}
-
 async fn list_server_locks(locks: &ServerLocks, stolen_ms: Option<i64>) -> Result<Vec<v1::ComputerLock>, Error> {
-    let units = Vec::from_iter(
-        locks.requests().all_nodes()?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id),
-    );
+    let nodes = locks.requests().all_nodes()?;
+    let units = Vec::from_iter(nodes.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id));
     let locked = units.iter().copied().filter(|unit| !matches!(lock_state(locks, *unit), Ok(v1::LockState::NotLocked)));
     let locked = Vec::from_iter(locked);
     let mut summaries = locks.summarize_locks(&locked, stolen_ms).await?;
@@ -85,19 +77,8 @@ fn server_lock_to_wire(
             && rows::declared_stolen_at(view, KeyHolder::Node(unit))?.is_none(),
         ..v1::ComputerLock::default()
     };
-    let Some(LockSummary {
-        orders,
-        is_running,
-        has_router,
-        unlock_servers,
-        verdict,
-        last_unlocked_ms: last_open_ms,
-        events,
-        ..
-    }) = summary
-    else {
-        return Ok(plain);
-    };
+    let Some(summary) = summary else { return Ok(plain) };
+    let LockSummary { orders, is_running, has_router, unlock_servers, verdict, last_unlocked_ms, events, .. } = summary;
     let unlock_servers = unlock_servers.into_iter().map(|(node, answers)| v1::LockKeeper {
         node_id: node.get(),
         name: locks.name_of(node),
@@ -123,7 +104,7 @@ fn server_lock_to_wire(
         has_router,
         keepers: unlock_servers.collect(),
         verdict: verdict.into(),
-        last_open_ms,
+        last_open_ms: last_unlocked_ms,
         events: events.collect(),
         ..plain
     })

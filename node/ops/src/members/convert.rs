@@ -19,10 +19,6 @@ use plantao_proto::refusal::refusal_status;
 use plantao_text::Phrase;
 use tonic::{Code, Status};
 
-pub(crate) fn layout_version(view: &dyn View) -> Result<u32, Error> {
-    Ok(rows::layout(view)?.version)
-}
-
 /// Counts the files that rely on `node`. Returns `None` if `node` is 0, which names no node.
 pub(crate) async fn count_reliant_files(
     members: &MembershipReconciler,
@@ -72,13 +68,8 @@ pub(crate) fn parse_membership_order(value: v1::ChangeMembersRequest) -> Result<
         (false, false) => RemovalUrgency::AfterCopying,
     };
     let changes = value.changes.iter().map(change).collect::<Result<_, _>>()?;
-    Ok(MembershipOrder {
-        changes,
-        version: value.layout_version,
-        reason: value.reason,
-        allow_fewer_voters: value.allow_fewer_voters,
-        urgency,
-    })
+    let v1::ChangeMembersRequest { layout_version: version, reason, allow_fewer_voters, .. } = value;
+    Ok(MembershipOrder { changes, version, reason, allow_fewer_voters, urgency })
 }
 
 /// Generates a join token, and the command that reserves it for the replacement of one node.
@@ -92,13 +83,8 @@ pub(crate) fn new_replacement_token(
     let Command::CreateJoinToken(CreateJoinToken { token, not_after, .. }) = new.command else {
         return Err(error_to_status(&Error::Damaged));
     };
-    let command = Command::PlanReplacement(PlanReplacement {
-        token,
-        not_after,
-        node: NodeId(value.node_id),
-        reason: value.reason.clone(),
-    });
-    Ok(NewJoinToken { command, ..new })
+    let plan = PlanReplacement { token, not_after, node: NodeId(value.node_id), reason: value.reason.clone() };
+    Ok(NewJoinToken { command: Command::PlanReplacement(plan), ..new })
 }
 
 /// Returns the layout's version after a membership command, and whether the command changed anything.

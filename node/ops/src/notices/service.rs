@@ -4,6 +4,7 @@ use super::convert;
 use crate::notices::{Notices, monitor_origin, smtp};
 use crate::operator::operator_of;
 use crate::operator::propose_for_operator;
+use plantao_node_rules::Command;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::{localized_status, refusal_status};
 use plantao_proto::rpc;
@@ -15,9 +16,7 @@ impl rpc::admin::NoticeService for Notices {
     async fn set_mail(&self, request: call::SetMail) -> Reply<v1::SetMailResponse> {
         let wanted = request.get_ref();
         if wanted.monitor.as_ref().is_some_and(|url| !url.is_empty() && monitor_origin(url).is_none()) {
-            return Err(
-                localized_status(tonic::Code::InvalidArgument, Phrase("service-monitor-needs-url-begins")).into()
-            );
+            return Err(localized_status(Code::InvalidArgument, Phrase("service-monitor-needs-url-begins")).into());
         }
         // The request keeps some of the stored settings, so this node must have the latest ones.
         self.requests.catch_up().await?;
@@ -25,16 +24,16 @@ impl rpc::admin::NoticeService for Notices {
         if !mail.server.is_empty() {
             smtp::check_settings(&mail).map_err(|error| localized_status(Code::InvalidArgument, error))?;
         } else if wanted.keep_server && (wanted.new_login || !wanted.keep_from || !wanted.keep_to) {
-            return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-no-mail-server-set")).into());
+            return Err(localized_status(Code::InvalidArgument, Phrase("service-no-mail-server-set")).into());
         }
         if wanted.new_login && mail.user.is_empty() {
-            return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-mail-server-no-login")).into());
+            return Err(localized_status(Code::InvalidArgument, Phrase("service-mail-server-no-login")).into());
         }
         operator_of(&self.requests, &request)?;
         if convert::are_settings_stored(&**self.requests.state(), &mail)? {
             return Ok(v1::SetMailResponse { unchanged: true });
         }
-        propose_for_operator(&self.requests, &request, |_| Ok(convert::set_mail_command(mail))).await?;
+        propose_for_operator(&self.requests, &request, |_| Ok(Command::SetMail(mail))).await?;
         // Wait until this node has applied the change, because the caller sends a test message next.
         let _ = self.requests.catch_up().await;
         Ok(v1::SetMailResponse { unchanged: false })

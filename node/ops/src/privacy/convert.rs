@@ -9,6 +9,7 @@ use plantao_node_clinic::grpc::convert::{
     ApiResult, Reading, copy_id, id_to_wire, invalid, next_page_token_of, parse_optional, parse_page, patient_id,
 };
 use plantao_node_clinic::grpc::validate::check_single_line_text;
+use plantao_node_clinic::map_variants;
 use plantao_node_clinic::pipeline::{Draft, Error, Requests};
 use plantao_node_clinic::privacy::{LegalHold, Privacy};
 use plantao_node_rules::clinic::audit::Action;
@@ -33,10 +34,8 @@ pub(super) fn set_retention_draft(request: &v1::SetRetentionRequest) -> ApiResul
 }
 
 pub(super) fn set_hold_draft(request: &v1::SetHoldRequest) -> ApiResult<Draft> {
-    Ok(Draft::Hold(
-        patient_id("patient_id", &request.patient_id)?,
-        check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?,
-    ))
+    let patient = patient_id("patient_id", &request.patient_id)?;
+    Ok(Draft::Hold(patient, check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?))
 }
 
 pub(super) fn lift_hold_draft(request: &v1::LiftHoldRequest) -> ApiResult<Draft> {
@@ -262,13 +261,9 @@ fn erasure_to_wire(requests: &Requests, row: &ErasureRow) -> ApiResult<v1::Erasu
         }
         ErasureProgress::Cancelled(at, cause) => {
             erasure.ended_ms = at.millis();
-            erasure.set_interruption(match cause {
-                CancellationCause::Person => v1::ErasureInterruption::Person,
-                CancellationCause::Hold => v1::ErasureInterruption::Hold,
-                CancellationCause::PatientChanged => v1::ErasureInterruption::PatientChanged,
-                CancellationCause::AccessChanged => v1::ErasureInterruption::AccessChanged,
-                CancellationCause::Restore => v1::ErasureInterruption::Restore,
-            });
+            erasure.set_interruption(map_variants!(cause, CancellationCause => v1::ErasureInterruption {
+                Person, Hold, PatientChanged, AccessChanged, Restore,
+            }));
             v1::ErasureStage::Cancelled
         }
         ErasureProgress::Erased { at, .. } => {

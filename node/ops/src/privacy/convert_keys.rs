@@ -12,7 +12,7 @@ use plantao_node_rules::ops::purge;
 use plantao_node_rules::security::rotation::{
     CancelRotation, ConfirmRotation, RotationCause, RotationRow, RotationStage,
 };
-use plantao_node_rules::{Command, NodeId, View, layout, rows};
+use plantao_node_rules::{ActorId, Command, NodeId, View, layout, rows};
 use plantao_proto::public::v1;
 
 pub(super) fn confirm_rotation_draft(request: &v1::ConfirmRotationRequest) -> ApiResult<Draft> {
@@ -40,6 +40,7 @@ pub(super) fn key_status(requests: &Requests) -> ApiResult<v1::Keys> {
         });
     }
     let epoch = rows::cluster(view)?.map_or(0, |row| row.epoch);
+    let id_of = |person: &ActorId| id_to_wire(person.as_bytes());
     Ok(v1::Keys {
         epoch,
         paper_made_ms: recovery_key_created_ms(view, epoch)?,
@@ -47,10 +48,7 @@ pub(super) fn key_status(requests: &Requests) -> ApiResult<v1::Keys> {
         paper_check_due: rows::is_recovery_key_check_due(view, consensus.cluster_time())?,
         units,
         rotation: latest.map(|row| rotation_to_wire(view, &row)).transpose()?,
-        exposed_person_ids: people_with_exposed_authenticator(view)?
-            .iter()
-            .map(|id| id_to_wire(id.as_bytes()))
-            .collect(),
+        exposed_person_ids: people_with_exposed_authenticator(view)?.iter().map(id_of).collect(),
     })
 }
 

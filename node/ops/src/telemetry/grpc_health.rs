@@ -92,9 +92,8 @@ impl GrpcHealthPublisher {
             let read = reading.get_or_insert_with(|| {
                 let requests = requests.clone();
                 blocking(move || {
-                    requests
-                        .leadership_policy()
-                        .is_ok_and(|policy| policy.is_drained(requests.node(), requests.consensus().cluster_time()))
+                    let policy = requests.leadership_policy();
+                    policy.is_ok_and(|policy| policy.is_drained(requests.node(), requests.consensus().cluster_time()))
                 })
             });
             if let Ok(read) = tokio::time::timeout(POLL_INTERVAL, read).await {

@@ -27,6 +27,8 @@ use plantao_node_store::storage::wal::EntryId;
 /// Limit on the entries in a received message. It is higher than the number that any node sends.
 const ENTRIES_MAX: usize = 4 * APPEND_ENTRIES_MAX as usize;
 
+type Parsed<T> = Result<T, ConvertError>;
+
 /// Why a peer's message is refused.
 #[derive(Debug, thiserror::Error)]
 pub enum ConvertError {
@@ -128,7 +130,7 @@ pub(super) fn wire_log_id(id: &LogId) -> wire::EntryId {
     wire::EntryId { term: id.leader_id.term, leader_id: id.leader_id.node_id, index: id.index }
 }
 
-pub(super) fn parse_vote(vote: Option<wire::VoteState>, field: &'static str) -> Result<Vote, ConvertError> {
+pub(super) fn parse_vote(vote: Option<wire::VoteState>, field: &'static str) -> Parsed<Vote> {
     let wire::VoteState { term, node_id, committed } = vote.ok_or(ConvertError::Missing { field })?;
     Ok(Vote { leader_id: LeaderId { term, node_id }, committed })
 }
@@ -142,7 +144,7 @@ pub(super) fn wire_entry(entry: &Entry) -> io::Result<wire::Entry> {
     Ok(wire::Entry { id, payload: log_store::encode_payload(&entry.payload)? })
 }
 
-fn parse_entry(entry: wire::Entry) -> Result<Entry, ConvertError> {
+fn parse_entry(entry: wire::Entry) -> Parsed<Entry> {
     let log_id = log_id(entry.id.ok_or(ConvertError::Missing { field: "entries.id" })?);
     let payload = log_store::decode_payload(&entry.payload)
         .map_err(|source| ConvertError::Entry { index: log_id.index, source })?;
@@ -168,9 +170,7 @@ pub(super) fn wire_append_request(
     }
 }
 
-pub(super) fn parse_append_request(
-    request: wire::AppendRequest,
-) -> Result<AppendEntriesRequest<TypeConfig>, ConvertError> {
+pub(super) fn parse_append_request(request: wire::AppendRequest) -> Parsed<AppendEntriesRequest<TypeConfig>> {
     if request.entries.len() > ENTRIES_MAX {
         return Err(ConvertError::TooManyEntries { count: request.entries.len() });
     }
@@ -183,12 +183,8 @@ pub(super) fn parse_append_request(
         }
         previous_index = Some(index);
     }
-    Ok(AppendEntriesRequest {
-        vote: parse_vote(request.vote, "vote")?,
-        prev_log_id,
-        entries,
-        leader_commit: request.committed.map(log_id),
-    })
+    let vote = parse_vote(request.vote, "vote")?;
+    Ok(AppendEntriesRequest { vote, prev_log_id, entries, leader_commit: request.committed.map(log_id) })
 }
 
 /// Encodes an append response. A follower accepts all entries of a request or none, so the response names no entry.
@@ -213,7 +209,7 @@ pub(super) fn parse_append_result(
     response: wire::AppendResponse,
     previous: Option<LogId>,
     last: Option<LogId>,
-) -> Result<AppendResult<TypeConfig>, ConvertError> {
+) -> Parsed<AppendResult<TypeConfig>> {
     use wire::append_response::Result;
     Ok(match response.result.ok_or(ConvertError::Missing { field: "result" })? {
         Result::Success(_) => Ok(last),
@@ -237,10 +233,7 @@ pub(super) fn wire_vote_request(request: &VoteRequest<TypeConfig>, header: wire:
 
 /// Decodes a vote request; `leader` is the node that this node follows. A transfer starts the term after its leader's term, so a
 /// delayed request of an earlier transfer names an outdated vote, and the current leader keeps its lease.
-pub(super) fn parse_vote_request(
-    request: wire::VoteRequest,
-    leader: u64,
-) -> Result<VoteRequest<TypeConfig>, ConvertError> {
+pub(super) fn parse_vote_request(request: wire::VoteRequest, leader: u64) -> Parsed<VoteRequest<TypeConfig>> {
     let vote = parse_vote(request.vote, "vote")?;
     let handed_over_in = vote.leader_id.term.checked_sub(1).filter(|_| request.leadership_transfer);
     let leadership_transfer_from = handed_over_in.map(|term| Vote::new_committed(term, leader));
@@ -256,7 +249,7 @@ pub(super) fn wire_vote_response(response: &VoteResponse<TypeConfig>) -> wire::V
     }
 }
 
-pub(super) fn parse_vote_response(response: wire::VoteResponse) -> Result<VoteResponse<TypeConfig>, ConvertError> {
+pub(super) fn parse_vote_response(response: wire::VoteResponse) -> Parsed<VoteResponse<TypeConfig>> {
     let granted_by = parse_vote(response.vote, "vote")?;
     Ok(VoteResponse::new(granted_by, response.last.map(log_id), response.granted))
 }
@@ -275,7 +268,7 @@ pub(super) fn wire_transfer_request(
 
 pub(super) fn parse_transfer_request(
     request: wire::TransferLeaderRequest,
-) -> Result<TransferLeaderRequest<TypeConfig>, ConvertError> {
+) -> Parsed<TransferLeaderRequest<TypeConfig>> {
     let from = parse_vote(request.from_leader, "from_leader")?;
     Ok(TransferLeaderRequest::new(from, request.to_node_id, request.last.map(log_id)))
 }
@@ -298,7 +291,7 @@ pub(super) fn wire_transfer_response(response: TransferLeaderResponse<TypeConfig
 
 pub(super) fn parse_transfer_response(
     response: wire::TransferLeaderResponse,
-) -> Result<TransferLeaderResponse<TypeConfig>, ConvertError> {
+) -> Parsed<TransferLeaderResponse<TypeConfig>> {
     use wire::transfer_leader_response::Result;
     Ok(match response.result.ok_or(ConvertError::Missing { field: "result" })? {
         Result::Accepted(_) => Ok(()),
@@ -317,9 +310,7 @@ pub(super) fn wire_install_response(response: &SnapshotResponse<TypeConfig>) -> 
     wire::InstallSnapshotResponse { vote: Some(wire_vote(&response.vote)) }
 }
 
-pub(super) fn parse_install_response(
-    response: wire::InstallSnapshotResponse,
-) -> Result<SnapshotResponse<TypeConfig>, ConvertError> {
+pub(super) fn parse_install_response(response: wire::InstallSnapshotResponse) -> Parsed<SnapshotResponse<TypeConfig>> {
     Ok(SnapshotResponse::new(parse_vote(response.vote, "vote")?))
 }
 
@@ -356,11 +347,9 @@ pub(crate) fn wire_propose_result(result: Result<ApplyResponse, ProposeError>) -
 pub(super) fn parse_propose_result(response: wire::ProposeResponse) -> Result<ApplyResponse, ProposeError> {
     use wire::propose_response::Result;
     match response.result {
-        Some(Result::Applied(applied)) => Ok(ApplyResponse {
-            outcome: applied.outcome,
-            index: applied.index,
-            committed: applied.committed.map(log_id),
-        }),
+        Some(Result::Applied(wire::propose_response::Applied { outcome, index, committed })) => {
+            Ok(ApplyResponse { outcome, index, committed: committed.map(log_id) })
+        }
         Some(Result::NotLeader(not)) => Err(ProposeError::NotLeader { leader: optional_node_id(not.leader_id) }),
         Some(Result::Busy(_)) => Err(ProposeError::Busy),
         Some(Result::Unknown(_)) | None => Err(ProposeError::Unknown),
@@ -391,16 +380,8 @@ pub(super) fn parse_read_index_result(response: wire::ReadIndexResponse) -> Resu
 
 pub(crate) fn wire_link_reports(reports: Vec<LinkReport>) -> Vec<wire::LinkReport> {
     let place = |(node_id, address)| wire::link_report::Place { node_id, address };
-    let report = |LinkReport {
-                      node,
-                      age,
-                      address,
-                      peers,
-                      detours,
-                      moved_addresses: elsewhere,
-                      has_undelivered,
-                      offer_flags: offers,
-                  }: LinkReport| {
+    let report = |report: LinkReport| {
+        let LinkReport { node, age, address, peers, detours, moved_addresses, has_undelivered, offer_flags } = report;
         let peer = |(node_id, reachable, lasting): (u64, bool, Duration)| {
             let route = detours.get(&node_id).copied().unwrap_or_default();
             let reverse = route == RouteKind::Reverse;
@@ -412,9 +393,9 @@ pub(crate) fn wire_link_reports(reports: Vec<LinkReport>) -> Vec<wire::LinkRepor
             age_ms: millis(age),
             peers: peers.into_iter().map(peer).collect(),
             address: address.unwrap_or_default(),
-            elsewhere: elsewhere.into_iter().map(place).collect(),
+            elsewhere: moved_addresses.into_iter().map(place).collect(),
             has_undelivered,
-            offers,
+            offers: offer_flags,
         }
     };
     reports.into_iter().map(report).collect()

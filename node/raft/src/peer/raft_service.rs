@@ -47,7 +47,7 @@ impl PeerRaftService {
 
     async fn serve_append(&self, caller: CallerNode, request: wire::AppendRequest) -> Reply<wire::AppendResponse> {
         let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        self.consensus.on_append(from, request).await.map_err(status_for_inbound_error)
+        Ok(self.consensus.on_append(from, request).await?)
     }
 
     fn snapshot_receive_lock(&self) -> Result<tokio::sync::OwnedMutexGuard<()>, Status> {
@@ -57,15 +57,19 @@ impl PeerRaftService {
     }
 }
 
-fn status_for_inbound_error(error: InboundError) -> Status {
-    match &error {
-        InboundError::Malformed(cause) => Status::invalid_argument(format!("{error}: {cause}")),
-        InboundError::Impostor { .. } => Status::permission_denied(error.to_string()),
-        InboundError::SenderRefused { objection, .. } => Status::failed_precondition(format!("{error}: {objection}")),
-        InboundError::Suspended(_) | InboundError::LogConflict { .. } => Status::failed_precondition(error.to_string()),
-        InboundError::Snapshot(_) => Status::data_loss(error.to_string()),
-        InboundError::DiskFull => Status::resource_exhausted(error.to_string()),
-        InboundError::Verifying | InboundError::Stopped => Status::unavailable(error.to_string()),
+impl From<InboundError> for Status {
+    fn from(error: InboundError) -> Self {
+        match &error {
+            InboundError::Malformed(cause) => Self::invalid_argument(format!("{error}: {cause}")),
+            InboundError::Impostor { .. } => Self::permission_denied(error.to_string()),
+            InboundError::SenderRefused { objection, .. } => Self::failed_precondition(format!("{error}: {objection}")),
+            InboundError::Suspended(_) | InboundError::LogConflict { .. } => {
+                Self::failed_precondition(error.to_string())
+            }
+            InboundError::Snapshot(_) => Self::data_loss(error.to_string()),
+            InboundError::DiskFull => Self::resource_exhausted(error.to_string()),
+            InboundError::Verifying | InboundError::Stopped => Self::unavailable(error.to_string()),
+        }
     }
 }
 
@@ -117,17 +121,17 @@ impl RaftService for PeerRaftService {
 
     async fn vote(&self, request: call::Vote) -> Reply<wire::VoteResponse> {
         let from = self.authorizer.authorize(&request)?;
-        self.consensus.on_vote(from, request.into_inner()).await.map_err(status_for_inbound_error)
+        Ok(self.consensus.on_vote(from, request.into_inner()).await?)
     }
 
     async fn pre_vote(&self, request: call::PreVote) -> Reply<wire::VoteResponse> {
         let from = self.authorizer.authorize(&request)?;
-        self.consensus.on_pre_vote(from, request.into_inner()).await.map_err(status_for_inbound_error)
+        Ok(self.consensus.on_pre_vote(from, request.into_inner()).await?)
     }
 
     async fn transfer_leader(&self, request: call::TransferLeader) -> Reply<wire::TransferLeaderResponse> {
         let from = self.authorizer.authorize(&request)?;
-        self.consensus.on_transfer(from, request.into_inner()).await.map_err(status_for_inbound_error)
+        Ok(self.consensus.on_transfer(from, request.into_inner()).await?)
     }
 
     async fn install_snapshot(&self, request: call::InstallSnapshot) -> Reply<wire::InstallSnapshotResponse> {
@@ -137,7 +141,7 @@ impl RaftService for PeerRaftService {
             return Err(Status::invalid_argument("a snapshot begins with its header"));
         };
         let from = self.authorizer.authorize_call(caller, header.header.as_ref())?;
-        self.consensus.check_snapshot_header(from, &header).await.map_err(status_for_inbound_error)?;
+        self.consensus.check_snapshot_header(from, &header).await?;
         let id = parse_snapshot_id(&header.description)?;
         let _guard = self.snapshot_receive_lock()?;
         let snapshots = Arc::clone(&self.snapshots);
@@ -146,8 +150,7 @@ impl RaftService for PeerRaftService {
         let snapshots = Arc::clone(&self.snapshots);
         let verified: Arc<VerifiedSnapshot> =
             run_disk_work(move || snapshots.finish_and_make_current(received)).await?;
-        let result = self.consensus.on_snapshot(from, header.vote, verified).await;
-        result.map_err(status_for_inbound_error)
+        Ok(self.consensus.on_snapshot(from, header.vote, verified).await?)
     }
 
     async fn snapshot_progress(&self, request: call::SnapshotProgress) -> Reply<wire::SnapshotProgressResponse> {

@@ -2,6 +2,8 @@
 
 use super::{RepositoryError, ResticCredentialsAndOptions};
 use crate::grpc::convert::ApiResult;
+use crate::grpc::convert::invalid;
+use crate::map_variants;
 use crate::pipeline::Error;
 use plantao_node_rules::security::computers::{FileKind, FileName, ResticServerRow};
 use plantao_node_rules::{ClusterTime, Rejection};
@@ -28,24 +30,13 @@ pub(super) fn parse_snapshot_prefix(snapshot: &[u8]) -> ApiResult<&[u8]> {
     is_id.then_some(snapshot).ok_or(Error::Invalid { field: "snapshot", why: Phrase("service-must-4-to-32-bytes") })
 }
 
-pub(super) fn parse_restic_server(
-    v1::OfferRepositoriesRequest { address, ca_pem }: v1::OfferRepositoriesRequest,
-) -> ResticServerRow {
-    ResticServerRow { address, ca_pem }
+pub(super) fn parse_restic_server(offer: v1::OfferRepositoriesRequest) -> ResticServerRow {
+    ResticServerRow { address: offer.address, ca_pem: offer.ca_pem }
 }
 
 pub(super) fn parse_file_kind(kind: v1::RepositoryFileKind) -> ApiResult<FileKind> {
-    Ok(match kind {
-        v1::RepositoryFileKind::Config => FileKind::Config,
-        v1::RepositoryFileKind::Key => FileKind::Key,
-        v1::RepositoryFileKind::Lock => FileKind::Lock,
-        v1::RepositoryFileKind::Snapshot => FileKind::Snapshot,
-        v1::RepositoryFileKind::Index => FileKind::Index,
-        v1::RepositoryFileKind::Pack => FileKind::Pack,
-        v1::RepositoryFileKind::Unspecified => {
-            return Err(Error::Invalid { field: "kind", why: Phrase("request-missing") });
-        }
-    })
+    Ok(map_variants!(kind, v1::RepositoryFileKind => FileKind { Config, Key, Lock, Snapshot, Index, Pack },
+        v1::RepositoryFileKind::Unspecified => return invalid("kind", Phrase("request-missing"))))
 }
 
 pub(super) fn parse_file_name(file: Option<v1::RepositoryFile>) -> ApiResult<FileName> {
@@ -53,7 +44,7 @@ pub(super) fn parse_file_name(file: Option<v1::RepositoryFile>) -> ApiResult<Fil
     match (parse_file_kind(file.kind())?, <[u8; 32]>::try_from(&*file.name)) {
         (kind @ FileKind::Config, _) if file.name.is_empty() => Ok(FileName { kind, sha256: [0; 32] }),
         (kind, Ok(sha256)) if kind != FileKind::Config => Ok(FileName { kind, sha256 }),
-        _ => Err(Error::Invalid { field: "file.name", why: Phrase("service-must-32-bytes-and-empty") }),
+        _ => invalid("file.name", Phrase("service-must-32-bytes-and-empty")),
     }
 }
 

@@ -3,8 +3,8 @@
 
 use super::Repositories;
 use super::convert::{parse_access, parse_file_kind, parse_file_name, parse_restic_server, parse_snapshot_prefix};
-use crate::grpc::{caller_of, to_status};
-use crate::pipeline::Error;
+use crate::grpc::caller_of;
+use crate::grpc::convert::invalid;
 use bytes::Bytes;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
@@ -32,9 +32,9 @@ impl rpc::public::RepositoryService for RepositoryServices {
         let message = require_web_app(request)?;
         let after = match &*message.page_token {
             [] => None,
-            token => Some(token.try_into().map_err(|_| {
-                to_status(Error::Invalid { field: "page_token", why: Phrase("service-not-issued-by-cluster") })
-            })?),
+            token => {
+                Some(token.try_into().or_else(|_| invalid("page_token", Phrase("service-not-issued-by-cluster")))?)
+            }
         };
         let kind = parse_file_kind(message.kind())?;
         let page = self.repositories.list_files(&parse_access(message.access), kind, after).await?;

@@ -75,6 +75,20 @@ ids!(
     key_id -> KeyId, copy_id -> CopyId, matter_id -> MatterId,
 );
 
+/// Maps each listed variant of one enum to the variant of another enum that has the same name, or the name after `as`. Further
+/// match arms may follow the list. The match is exhaustive, so a new variant does not compile until it is listed.
+#[macro_export]
+macro_rules! map_variants {
+    (@to $to:ty, $name:ident) => { <$to>::$name };
+    (@to $to:ty, $name:ident $other:ident) => { <$to>::$other };
+    ($value:expr, $from:ty => $to:ty { $($name:ident $(as $other:ident)?),* $(,)? } $(, $rest:pat => $arm:expr)*) => {
+        match $value {
+            $(<$from>::$name => $crate::map_variants!(@to $to, $name $($other)?),)*
+            $($rest => $arm,)*
+        }
+    };
+}
+
 /// Parses an optional field. Returns `None` if the field is empty.
 pub fn parse_optional<T>(bytes: &[u8], parse: impl FnOnce(&[u8]) -> ApiResult<T>) -> ApiResult<Option<T>> {
     if bytes.is_empty() { Ok(None) } else { parse(bytes).map(Some) }
@@ -85,10 +99,7 @@ pub fn id_to_wire(id: &[u8; 16]) -> Bytes {
 }
 
 pub fn parse_time(field: &'static str, millis: i64) -> ApiResult<ClusterTime> {
-    match ClusterTime::from_millis(millis) {
-        Some(time) => Ok(time),
-        None => invalid(field, Phrase("service-lies-outside-years-1900")),
-    }
+    ClusterTime::from_millis(millis).ok_or(Error::Invalid { field, why: Phrase("service-lies-outside-years-1900") })
 }
 
 /// The year 1970 in milliseconds. Any time up to the year 2969 falls in this range if a client sends it in seconds by mistake.
@@ -180,18 +191,14 @@ pub(crate) fn parse_page_token(token: &[u8]) -> ApiResult<Option<(ClusterTime, [
     if token.is_empty() {
         return Ok(None);
     }
-    let (Some(time), Some(id)) =
-        (token.first_chunk::<8>(), token.get(8..).and_then(|id| <[u8; 16]>::try_from(id).ok()))
-    else {
+    let Some((time, Ok(id))) = token.split_first_chunk().map(|(time, id)| (time, id.try_into())) else {
         return invalid("page.token", Phrase("service-not-value-cluster-returned"));
     };
     Ok(Some((ClusterTime::from_key(*time), id)))
 }
 
 pub(crate) fn encode_page_token(time: ClusterTime, id: &[u8; 16]) -> Bytes {
-    let mut token = time.to_key().to_vec();
-    token.extend_from_slice(id);
-    token.into()
+    [time.to_key().as_slice(), id].concat().into()
 }
 
 /// Converts the outcome of a write.
@@ -210,21 +217,18 @@ pub(crate) fn compared_outcome_to_wire(
     has_same_content: Option<bool>,
 ) -> Option<v1::WriteOutcome> {
     use v1::write_outcome::Outcome as Wire;
-    let kept_content = match has_same_content {
+    let kept_content = i32::from(match has_same_content {
         None => v1::KeptContent::Unspecified,
         Some(true) => v1::KeptContent::Same,
         Some(false) => v1::KeptContent::Different,
-    };
+    });
     let outcome = match written.outcome {
         Outcome::Confirmed { version, changed, .. } if written.is_provisional => {
             Wire::Provisional(v1::Provisional { version, changed })
         }
-        Outcome::Confirmed { version, changed, .. } => Wire::Confirmed(v1::Confirmed {
-            version,
-            changed,
-            kept_content: kept_content.into(),
-            unit_is_silent: false,
-        }),
+        Outcome::Confirmed { version, changed, .. } => {
+            Wire::Confirmed(v1::Confirmed { version, changed, kept_content, unit_is_silent: false })
+        }
         Outcome::ConfirmedWithConflict { resource: held, holder } => Wire::Conflict(v1::Conflict {
             resource: Some(resource_to_wire(held)),
             holder_appointment_id: id_to_wire(holder.as_bytes()),

@@ -2,6 +2,7 @@
 //! every input yields a value or an error.
 
 use super::upload_notes::{NOTES_MAX, UploadChunkNote};
+use crate::map_variants;
 use bytes::Bytes;
 use plantao_net::time::millis;
 use plantao_node_rules::{ChunkId, DiskId, StoreIncarnation, UploadId, ViewFault};
@@ -25,6 +26,8 @@ pub const LIST_MAX: usize = 4_096;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{0} is invalid")]
 pub struct MalformedMessage(pub(crate) &'static str);
+
+pub(crate) type Parsed<T> = Result<T, MalformedMessage>;
 
 /// Where and when a chunk became durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -111,35 +114,35 @@ pub struct ListedChunk {
     pub check_age: Duration,
 }
 
-pub fn parse_chunk_id(bytes: &[u8]) -> Result<ChunkId, MalformedMessage> {
+pub fn parse_chunk_id(bytes: &[u8]) -> Parsed<ChunkId> {
     <[u8; 32]>::try_from(bytes).map(ChunkId::from_bytes).map_err(|_| MalformedMessage("a chunk id"))
 }
 
-pub(crate) fn parse_chunk_ids(ids: &[Bytes], count_max: usize) -> Result<Vec<ChunkId>, MalformedMessage> {
+pub(crate) fn parse_chunk_ids(ids: &[Bytes], count_max: usize) -> Parsed<Vec<ChunkId>> {
     if ids.len() > count_max {
         return Err(MalformedMessage("the number of chunk ids"));
     }
     ids.iter().map(|id| parse_chunk_id(id)).collect()
 }
 
-pub(crate) fn parse_upload_id(bytes: &[u8]) -> Result<UploadId, MalformedMessage> {
+pub(crate) fn parse_upload_id(bytes: &[u8]) -> Parsed<UploadId> {
     <[u8; 16]>::try_from(bytes).map(UploadId::from_bytes).map_err(|_| MalformedMessage("an upload id"))
 }
 
-pub(crate) fn parse_upload_position(bytes: &[u8], sequence: u32) -> Result<Option<(UploadId, u32)>, MalformedMessage> {
+pub(crate) fn parse_upload_position(bytes: &[u8], sequence: u32) -> Parsed<Option<(UploadId, u32)>> {
     if bytes.is_empty() { Ok(None) } else { Ok(Some((parse_upload_id(bytes)?, sequence))) }
 }
 
-fn parse_incarnation(bytes: &[u8]) -> Result<StoreIncarnation, MalformedMessage> {
+fn parse_incarnation(bytes: &[u8]) -> Parsed<StoreIncarnation> {
     <[u8; 16]>::try_from(bytes).map(StoreIncarnation::from_bytes).map_err(|_| MalformedMessage("a store incarnation"))
+}
+
+fn check_answer_count(answers: usize, id_count: usize) -> Parsed<()> {
+    if answers == id_count { Ok(()) } else { Err(MalformedMessage("the number of answers")) }
 }
 
 fn id_to_wire(id: &ChunkId) -> Bytes {
     Bytes::copy_from_slice(id.as_bytes())
-}
-
-fn as_millis(time: Duration) -> u64 {
-    millis(time)
 }
 
 pub(super) fn receipt_to_wire(receipt: ChunkReceipt) -> wire::ChunkReceipt {
@@ -149,34 +152,23 @@ pub(super) fn receipt_to_wire(receipt: ChunkReceipt) -> wire::ChunkReceipt {
     }
 }
 
-fn parse_receipt(receipt: &wire::ChunkReceipt) -> Result<ChunkReceipt, MalformedMessage> {
+fn parse_receipt(receipt: &wire::ChunkReceipt) -> Parsed<ChunkReceipt> {
     Ok(ChunkReceipt { incarnation: parse_incarnation(&receipt.store_incarnation)?, gc_epoch: receipt.gc_epoch })
 }
 
 fn refusal_to_wire(refusal: ChunkRefusal) -> i32 {
-    match refusal {
-        ChunkRefusal::NoStore => wire::ChunkRefusal::NoStore,
-        ChunkRefusal::Full => wire::ChunkRefusal::Full,
-        ChunkRefusal::DiskFailed => wire::ChunkRefusal::Stopped,
-        ChunkRefusal::DigestMismatch => wire::ChunkRefusal::NotTheId,
-        ChunkRefusal::Missing => wire::ChunkRefusal::Missing,
-        ChunkRefusal::CheckFailed => wire::ChunkRefusal::Unsure,
-        ChunkRefusal::Busy => wire::ChunkRefusal::Busy,
-    }
+    map_variants!(refusal, ChunkRefusal => wire::ChunkRefusal {
+        NoStore, Full, DiskFailed as Stopped, DigestMismatch as NotTheId, Missing, CheckFailed as Unsure, Busy,
+    })
     .into()
 }
 
 fn parse_refusal(value: i32) -> ChunkRefusal {
-    match wire::ChunkRefusal::try_from(value) {
-        Ok(wire::ChunkRefusal::NoStore) => ChunkRefusal::NoStore,
-        Ok(wire::ChunkRefusal::Full) => ChunkRefusal::Full,
-        Ok(wire::ChunkRefusal::Stopped) => ChunkRefusal::DiskFailed,
-        Ok(wire::ChunkRefusal::NotTheId) => ChunkRefusal::DigestMismatch,
-        Ok(wire::ChunkRefusal::Missing) => ChunkRefusal::Missing,
-        Ok(wire::ChunkRefusal::Unsure) => ChunkRefusal::CheckFailed,
-        // A reason from a later version counts as busy: the peer did not act, and a retry may succeed.
-        Ok(wire::ChunkRefusal::Busy | wire::ChunkRefusal::Unspecified) | Err(_) => ChunkRefusal::Busy,
-    }
+    // A reason from a later version counts as busy: the peer did not act, and a retry may succeed.
+    map_variants!(wire::ChunkRefusal::try_from(value).unwrap_or_default(), wire::ChunkRefusal => ChunkRefusal {
+        NoStore, Full, Stopped as DiskFailed, NotTheId as DigestMismatch, Missing, Unsure as CheckFailed, Busy,
+        Unspecified as Busy,
+    })
 }
 
 pub(crate) fn refusal_for_store_error(error: &StoreChunkError) -> ChunkRefusal {
@@ -211,9 +203,7 @@ pub(super) fn put_request(
     wire::PutChunkRequest { header: Some(header), chunk_id: id_to_wire(id), sealed, upload_id, sequence }
 }
 
-pub(super) fn parse_put_chunk_response(
-    response: wire::PutChunkResponse,
-) -> Result<Result<ChunkReceipt, ChunkRefusal>, MalformedMessage> {
+pub(super) fn parse_put_response(response: wire::PutChunkResponse) -> Parsed<Result<ChunkReceipt, ChunkRefusal>> {
     use wire::put_chunk_response::Result as Wire;
     match response.result {
         Some(Wire::Receipt(wired)) => Ok(Ok(parse_receipt(&wired)?)),
@@ -236,9 +226,7 @@ pub(crate) fn get_response(result: Result<Option<Bytes>, GetError>) -> wire::Get
     wire::GetChunkResponse { result: Some(result) }
 }
 
-pub(super) fn parse_get_chunk_response(
-    response: wire::GetChunkResponse,
-) -> Result<Result<Bytes, ChunkRefusal>, MalformedMessage> {
+pub(super) fn parse_get_response(response: wire::GetChunkResponse) -> Parsed<Result<Bytes, ChunkRefusal>> {
     use wire::get_chunk_response::Result as Wire;
     match response.result {
         Some(Wire::Sealed(sealed)) if !sealed.is_empty() && sealed.len() <= CHUNK_BYTES_MAX => Ok(Ok(sealed)),
@@ -255,13 +243,8 @@ pub(crate) fn have_response(stored: Vec<u32>, incarnation: StoreIncarnation) -> 
     wire::HaveChunksResponse { stored_bytes: stored, store_incarnation: Bytes::copy_from_slice(incarnation.as_bytes()) }
 }
 
-pub(super) fn parse_have_chunks_response(
-    id_count: usize,
-    response: wire::HaveChunksResponse,
-) -> Result<Vec<Option<u32>>, MalformedMessage> {
-    if response.stored_bytes.len() != id_count {
-        return Err(MalformedMessage("the number of answers"));
-    }
+pub(super) fn parse_have_response(id_count: usize, response: wire::HaveChunksResponse) -> Parsed<Vec<Option<u32>>> {
+    check_answer_count(response.stored_bytes.len(), id_count)?;
     Ok(response.stored_bytes.into_iter().map(|bytes| (bytes > 0).then_some(bytes)).collect())
 }
 
@@ -279,13 +262,11 @@ pub(crate) fn verify_response(
     }
 }
 
-pub(super) fn parse_verify_chunks_response(
+pub(super) fn parse_verify_response(
     id_count: usize,
     response: wire::VerifyChunksResponse,
-) -> Result<(Vec<bool>, Option<ChunkReceipt>), MalformedMessage> {
-    if response.good.len() != id_count {
-        return Err(MalformedMessage("the number of answers"));
-    }
+) -> Parsed<(Vec<bool>, Option<ChunkReceipt>)> {
+    check_answer_count(response.good.len(), id_count)?;
     Ok((response.good, response.receipt.as_ref().map(parse_receipt).transpose()?))
 }
 
@@ -297,7 +278,7 @@ pub(super) fn challenge_request(header: PeerHeader, nonce: &[u8; 32], ids: &[Chu
     }
 }
 
-pub fn parse_nonce(bytes: &[u8]) -> Result<[u8; 32], MalformedMessage> {
+pub fn parse_nonce(bytes: &[u8]) -> Parsed<[u8; 32]> {
     bytes.try_into().map_err(|_| MalformedMessage("a nonce"))
 }
 
@@ -314,14 +295,9 @@ pub(crate) fn challenge_response(answers: Vec<PossessionAnswer>) -> wire::Challe
     wire::ChallengeResponse { answers: answers.collect() }
 }
 
-pub(super) fn parse_challenge(
-    id_count: usize,
-    response: wire::ChallengeResponse,
-) -> Result<Vec<PossessionAnswer>, MalformedMessage> {
+pub(super) fn parse_challenge(id_count: usize, response: wire::ChallengeResponse) -> Parsed<Vec<PossessionAnswer>> {
     use wire::challenge_response::possession::Answer;
-    if response.answers.len() != id_count {
-        return Err(MalformedMessage("the number of answers"));
-    }
+    check_answer_count(response.answers.len(), id_count)?;
     let answers = response.answers.into_iter().map(|possession| match possession.answer {
         Some(Answer::Proof(proof)) => {
             <[u8; 32]>::try_from(&*proof).map(PossessionAnswer::Proof).map_err(|_| MalformedMessage("a proof"))
@@ -341,7 +317,7 @@ pub(crate) fn inventory_to_wire(report: &ChunkInventory) -> wire::HeldResponse {
         count: partition.count,
         bytes: partition.bytes,
         digest: Bytes::copy_from_slice(&partition.digest.to_bytes()),
-        oldest_check_age_ms: as_millis(partition.oldest_check_age),
+        oldest_check_age_ms: millis(partition.oldest_check_age),
     });
     wire::HeldResponse {
         store_incarnation: Bytes::copy_from_slice(report.incarnation.as_bytes()),
@@ -352,7 +328,7 @@ pub(crate) fn inventory_to_wire(report: &ChunkInventory) -> wire::HeldResponse {
     }
 }
 
-pub(super) fn parse_inventory(response: wire::HeldResponse) -> Result<ChunkInventory, MalformedMessage> {
+pub(super) fn parse_inventory(response: wire::HeldResponse) -> Parsed<ChunkInventory> {
     if response.partitions.len() != PARTITIONS {
         return Err(MalformedMessage("the number of partitions"));
     }
@@ -392,7 +368,7 @@ pub(super) fn list_request(
 /// A list request: the partition, the id to start after, and the limit.
 pub(crate) type ListQuery = (Option<u8>, Option<ChunkId>, usize);
 
-pub(crate) fn parse_list_query(request: &wire::ListHeldRequest) -> Result<ListQuery, MalformedMessage> {
+pub(crate) fn parse_list_query(request: &wire::ListHeldRequest) -> Parsed<ListQuery> {
     let partition = request.partition.map(u8::try_from).transpose().map_err(|_| MalformedMessage("a partition"))?;
     let after = if request.after.is_empty() { None } else { Some(parse_chunk_id(&request.after)?) };
     let limit = match usize::try_from(request.limit) {
@@ -425,14 +401,12 @@ pub(crate) fn list_response(chunks: &[ListedChunk]) -> wire::ListHeldResponse {
     let chunks = chunks.iter().map(|held| wire::list_held_response::HeldChunk {
         id: id_to_wire(&held.id),
         stored_bytes: held.stored_bytes,
-        check_age_ms: as_millis(held.check_age),
+        check_age_ms: millis(held.check_age),
     });
     wire::ListHeldResponse { chunks: chunks.collect() }
 }
 
-pub(super) fn parse_chunk_list_response(
-    response: wire::ListHeldResponse,
-) -> Result<Vec<ListedChunk>, MalformedMessage> {
+pub(super) fn parse_list_response(response: wire::ListHeldResponse) -> Parsed<Vec<ListedChunk>> {
     if response.chunks.len() > LIST_MAX {
         return Err(MalformedMessage("the length of a list"));
     }
@@ -459,9 +433,7 @@ pub(crate) fn notes_response(notes: &[UploadChunkNote]) -> wire::UploadNotesResp
     wire::UploadNotesResponse { notes: notes.collect() }
 }
 
-pub(super) fn parse_upload_notes_response(
-    response: wire::UploadNotesResponse,
-) -> Result<Vec<UploadChunkNote>, MalformedMessage> {
+pub(super) fn parse_notes_response(response: wire::UploadNotesResponse) -> Parsed<Vec<UploadChunkNote>> {
     if response.notes.len() > NOTES_MAX + 1 {
         return Err(MalformedMessage("the number of notes"));
     }
@@ -480,30 +452,30 @@ mod tests {
     // A peer may send anything. Malformed responses must be rejected without a panic.
     #[test]
     fn malformed_responses_are_rejected() {
-        assert!(parse_put_chunk_response(wire::PutChunkResponse { result: None }).is_err());
+        assert!(parse_put_response(wire::PutChunkResponse { result: None }).is_err());
         let short = wire::ChunkReceipt { store_incarnation: Bytes::from_static(b"short"), gc_epoch: 0 };
         let short = wire::put_chunk_response::Result::Receipt(short);
-        assert!(parse_put_chunk_response(wire::PutChunkResponse { result: Some(short) }).is_err());
+        assert!(parse_put_response(wire::PutChunkResponse { result: Some(short) }).is_err());
         let later = wire::put_chunk_response::Result::Refusal(99);
         assert_eq!(
-            parse_put_chunk_response(wire::PutChunkResponse { result: Some(later) }).unwrap(),
+            parse_put_response(wire::PutChunkResponse { result: Some(later) }).unwrap(),
             Err(ChunkRefusal::Busy)
         );
         for length in [0, CHUNK_BYTES_MAX + 1] {
             let sealed = wire::get_chunk_response::Result::Sealed(vec![0; length].into());
-            assert!(parse_get_chunk_response(wire::GetChunkResponse { result: Some(sealed) }).is_err(), "{length}");
+            assert!(parse_get_response(wire::GetChunkResponse { result: Some(sealed) }).is_err(), "{length}");
         }
         let incarnation = Bytes::from_static(&[1; 16]);
         let answer = wire::HaveChunksResponse { stored_bytes: vec![1], store_incarnation: incarnation };
-        assert!(parse_have_chunks_response(2, answer.clone()).is_err());
-        assert_eq!(parse_have_chunks_response(1, answer).unwrap(), [Some(1)]);
-        assert!(parse_verify_chunks_response(1, wire::VerifyChunksResponse { good: vec![], receipt: None }).is_err());
+        assert!(parse_have_response(2, answer.clone()).is_err());
+        assert_eq!(parse_have_response(1, answer).unwrap(), [Some(1)]);
+        assert!(parse_verify_response(1, wire::VerifyChunksResponse { good: vec![], receipt: None }).is_err());
         assert!(parse_challenge(1, wire::ChallengeResponse { answers: vec![] }).is_err());
         assert!(parse_inventory(wire::HeldResponse::default()).is_err());
         assert!(parse_chunk_ids(&vec![Bytes::from_static(&[1; 32]); 3], 2).is_err());
         assert!(parse_chunk_ids(&[Bytes::from_static(&[1; 31])], 2).is_err());
         let note = wire::upload_notes_response::Note { sequence: 0, chunk_id: Bytes::new(), stored_bytes: 1 };
-        assert!(parse_upload_notes_response(wire::UploadNotesResponse { notes: vec![note] }).is_err());
+        assert!(parse_notes_response(wire::UploadNotesResponse { notes: vec![note] }).is_err());
         let question = wire::ListHeldRequest { partition: Some(256), ..Default::default() };
         assert!(parse_list_query(&question).is_err());
         let question = wire::ListHeldRequest { limit: 100_000, ..Default::default() };
@@ -513,7 +485,7 @@ mod tests {
     #[test]
     fn messages_survive_a_round_trip() {
         let receipt = ChunkReceipt { incarnation: StoreIncarnation::from_bytes([3; 16]), gc_epoch: 9 };
-        assert_eq!(parse_put_chunk_response(put_response(Ok(receipt))).unwrap(), Ok(receipt));
+        assert_eq!(parse_put_response(put_response(Ok(receipt))).unwrap(), Ok(receipt));
         for refusal in [
             ChunkRefusal::NoStore,
             ChunkRefusal::Full,
@@ -523,17 +495,17 @@ mod tests {
             ChunkRefusal::CheckFailed,
             ChunkRefusal::Busy,
         ] {
-            assert_eq!(parse_put_chunk_response(put_response(Err(refusal))).unwrap(), Err(refusal));
+            assert_eq!(parse_put_response(put_response(Err(refusal))).unwrap(), Err(refusal));
         }
         assert_eq!(
-            parse_get_chunk_response(get_response(Ok(Some(Bytes::from_static(b"x"))))).unwrap(),
+            parse_get_response(get_response(Ok(Some(Bytes::from_static(b"x"))))).unwrap(),
             Ok(Bytes::from_static(b"x"))
         );
-        assert_eq!(parse_get_chunk_response(get_response(Ok(None))).unwrap(), Err(ChunkRefusal::Missing));
+        assert_eq!(parse_get_response(get_response(Ok(None))).unwrap(), Err(ChunkRefusal::Missing));
         let answers = vec![PossessionAnswer::Proof([4; 32]), PossessionAnswer::None, PossessionAnswer::ReadFailed];
         assert_eq!(parse_challenge(3, challenge_response(answers.clone())).unwrap(), answers);
         let all = [UploadChunkNote { sequence: 3, chunk: ChunkId::from_bytes([5; 32]), stored_bytes: 200 }];
-        assert_eq!(parse_upload_notes_response(notes_response(&all)).unwrap(), all);
+        assert_eq!(parse_notes_response(notes_response(&all)).unwrap(), all);
         let partition = PartitionSummary {
             count: 2,
             bytes: 300,

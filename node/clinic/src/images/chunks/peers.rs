@@ -155,7 +155,7 @@ impl ChunkPeers {
         let answer =
             call_with_timeout(node, CHUNK_TIME_MAX, request, |request| async move { client.put_chunk(request).await });
         let receipt =
-            convert::parse_put_chunk_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
+            convert::parse_put_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
         receipt.map_err(|refusal| PeerError::Refused { node, refusal })
     }
 
@@ -191,7 +191,7 @@ impl ChunkPeers {
         let answer =
             call_with_timeout(node, time_max, request, |request| async move { client.get_chunk(request).await });
         let chunk =
-            convert::parse_get_chunk_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
+            convert::parse_get_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
         let sealed = chunk.map_err(|refusal| PeerError::Refused { node, refusal })?;
         if chunk_id(&sealed) == id { Ok(sealed) } else { Err(PeerError::DigestMismatch { node, id }) }
     }
@@ -206,8 +206,7 @@ impl ChunkPeers {
         let request = convert::have_request(header, ids);
         let answer =
             call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.have_chunks(request).await });
-        convert::parse_have_chunks_response(ids.len(), answer.await?)
-            .map_err(|source| PeerError::Malformed { node, source })
+        convert::parse_have_response(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Makes the node read and verify these chunks. Returns which are good, and a receipt for the good ones. Takes at most
@@ -230,8 +229,7 @@ impl ChunkPeers {
                 request,
                 |request| async move { client.verify_chunks(request).await },
             );
-        convert::parse_verify_chunks_response(ids.len(), answer.await?)
-            .map_err(|source| PeerError::Malformed { node, source })
+        convert::parse_verify_response(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Requests proofs that a node has these chunks (`chunks::challenge`). The caller must compare them with the correct proofs.
@@ -280,7 +278,7 @@ impl ChunkPeers {
         let request = convert::list_request(header, partition, after.as_ref(), limit.min(LIST_MAX));
         let answer =
             call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.list_held(request).await });
-        convert::parse_chunk_list_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        convert::parse_list_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Requests the list of chunks that a node has received for an open upload.
@@ -297,7 +295,7 @@ impl ChunkPeers {
                 request,
                 |request| async move { client.upload_notes(request).await },
             );
-        convert::parse_upload_notes_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        convert::parse_notes_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 }
 

@@ -15,6 +15,7 @@ impl rpc::public::FileService for PublicServices {
         remove_file: RemoveFileRequest => removal_draft;
         restore_file: RestoreFileRequest => restoration_draft;
     }
+
     async fn list_files(&self, request: call::ListFiles) -> Reply<v1::ListFilesResponse> {
         let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
         let query = parse_query(request.get_ref())?;

@@ -7,11 +7,11 @@ use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_start_time, par
 use crate::grpc::validate::REASON_CHARS_MAX;
 use crate::grpc::validate::check_document;
 use crate::grpc::validate::check_single_line_text;
+use crate::map_variants;
 use crate::pipeline::Draft;
 use crate::pipeline::Requests;
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::rows;
-use plantao_node_rules::rows::Purpose;
+use plantao_node_rules::rows::{ConsentRow, Purpose};
 use plantao_node_rules::{ClusterTime, ConsentId};
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
@@ -21,15 +21,10 @@ pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> ApiResult<Draf
     if request.purposes.len() > 8 {
         return invalid("purposes", Phrase("service-more-than-8"));
     }
-    let purposes = request.purposes.iter().map(|purpose| match v1::Purpose::try_from(*purpose) {
-        Ok(v1::Purpose::Treatment) => Ok(Purpose::Treatment),
-        Ok(v1::Purpose::ClinicalImages) => Ok(Purpose::ClinicalImages),
-        Ok(v1::Purpose::Sharing) => Ok(Purpose::Sharing),
-        Ok(v1::Purpose::Research) => Ok(Purpose::Research),
-        Ok(v1::Purpose::Marketing) => Ok(Purpose::Marketing),
-        Ok(v1::Purpose::Publication) => Ok(Purpose::Publication),
-        Ok(v1::Purpose::Privacy) => Ok(Purpose::Privacy),
-        Ok(v1::Purpose::Unspecified) | Err(_) => invalid("purposes", Phrase("service-one-version-not-know")),
+    let purposes = request.purposes.iter().map(|purpose| {
+        Ok(map_variants!(v1::Purpose::try_from(*purpose).unwrap_or_default(), v1::Purpose => Purpose {
+            Treatment, ClinicalImages, Sharing, Research, Marketing, Publication, Privacy,
+        }, v1::Purpose::Unspecified => return invalid("purposes", Phrase("service-one-version-not-know"))))
     });
     Ok(Draft::Consent {
         id: consent_id("consent_id", &request.consent_id)?,
@@ -53,20 +48,11 @@ pub(crate) fn revoke_consent_draft(request: &v1::RevokeConsentRequest) -> ApiRes
     })
 }
 
-pub(crate) fn consent_to_wire(
-    requests: &Requests,
-    id: ConsentId,
-    row: &rows::ConsentRow,
-    document: Vec<u8>,
-) -> v1::Consent {
-    let purposes = row.purposes.iter().map(|purpose| match purpose {
-        Purpose::Treatment => v1::Purpose::Treatment.into(),
-        Purpose::ClinicalImages => v1::Purpose::ClinicalImages.into(),
-        Purpose::Sharing => v1::Purpose::Sharing.into(),
-        Purpose::Research => v1::Purpose::Research.into(),
-        Purpose::Marketing => v1::Purpose::Marketing.into(),
-        Purpose::Publication => v1::Purpose::Publication.into(),
-        Purpose::Privacy => v1::Purpose::Privacy.into(),
+pub(crate) fn consent_to_wire(requests: &Requests, id: ConsentId, row: &ConsentRow, document: Vec<u8>) -> v1::Consent {
+    let purposes = row.purposes.iter().map(|purpose| {
+        i32::from(map_variants!(*purpose, Purpose => v1::Purpose {
+            Treatment, ClinicalImages, Sharing, Research, Marketing, Publication, Privacy,
+        }))
     });
     v1::Consent {
         id: id_to_wire(id.as_bytes()),

@@ -12,6 +12,7 @@ impl rpc::public::ConsentService for PublicServices {
         grant_consent: GrantConsentRequest => convert::consent_draft;
         revoke_consent: RevokeConsentRequest => convert::revoke_consent_draft;
     }
+
     async fn get_consent(&self, request: call::GetConsent) -> Reply<v1::GetConsentResponse> {
         let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
         let id = common::consent_id("consent_id", &request.get_ref().consent_id)?;

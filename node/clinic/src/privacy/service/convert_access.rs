@@ -1,12 +1,12 @@
 //! Converts people, programs and the review of their access.
 
+use super::Call;
 use super::convert_duties::{actor_name, decrypt_text};
-use super::{PrivacyOfficerServices, json_time};
+use super::{Services, json_time};
 use crate::directory::units;
 use crate::grpc::convert::{ApiResult, id_to_wire, matter_id, role_name};
 use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
 use crate::pipeline::{Draft, Error};
-use crate::privacy::Privacy;
 use crate::privacy::dpo_data::ActorDescription;
 use plantao_messages::say;
 use plantao_net::normalize::fold_case_and_accents;
@@ -20,19 +20,15 @@ use serde_json::{Value, json};
 
 const REVIEWS_LISTED: usize = 100;
 
-pub(super) async fn list_actors(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    _: &v1::ListActorsRequest,
-) -> ApiResult<v1::ListActorsResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
-    let (actors, _) = filter_visible_actors(services, actor, all_actors(services)?)?;
+pub(super) async fn list_actors(call: Call<'_, v1::ListActorsRequest>) -> ApiResult<v1::ListActorsResponse> {
+    call.authorize(Action::Review).await?;
+    let (actors, _) = filter_visible_actors(call.services, call.actor, all_actors(call.services)?)?;
     Ok(v1::ListActorsResponse { as_of: None, actors })
 }
 
 /// Filters the list for a manager of some units, who sees only actors with access to those. Also returns whether any were hidden.
 pub(super) fn filter_visible_actors(
-    services: &PrivacyOfficerServices,
+    services: &Services,
     actor: &Actor,
     mut all: Vec<v1::KnownActor>,
 ) -> ApiResult<(Vec<v1::KnownActor>, bool)> {
@@ -51,25 +47,20 @@ pub(super) fn filter_visible_actors(
 }
 
 /// Lists all actors, including those who no longer have access.
-pub(super) fn all_actors(services: &PrivacyOfficerServices) -> ApiResult<Vec<v1::KnownActor>> {
-    describe_actors(
-        services,
-        rules::grantees(services.requests().view(), services.requests().consensus().cluster_time())?,
-    )
+pub(super) fn all_actors(services: &Services) -> ApiResult<Vec<v1::KnownActor>> {
+    let now = services.requests().consensus().cluster_time();
+    describe_actors(services, rules::grantees(services.requests().view(), now)?)
 }
 
-pub(super) fn actors_with_access(services: &PrivacyOfficerServices) -> ApiResult<Vec<v1::KnownActor>> {
+pub(super) fn actors_with_access(services: &Services) -> ApiResult<Vec<v1::KnownActor>> {
     Ok(all_actors(services)?.into_iter().filter(|one| !one.ended).collect())
 }
 
-fn describe_actors(
-    services: &PrivacyOfficerServices,
-    grantees: Vec<(Grantee, bool)>,
-) -> ApiResult<Vec<v1::KnownActor>> {
+fn describe_actors(services: &Services, grantees: Vec<(Grantee, bool)>) -> ApiResult<Vec<v1::KnownActor>> {
     let mut actors = Vec::new();
     for (grantee, has_access) in grantees {
         let ActorDescription { id, login, name, roles, units } =
-            Privacy::new(services.requests()).describe_actor(&grantee, role_name)?;
+            services.privacy().describe_actor(&grantee, role_name)?;
         let (program, idle_days, unreviewed) = match grantee {
             Grantee::Person { is_unreviewed, idle_days, .. } => (false, idle_days, is_unreviewed),
             Grantee::Program { idle_days, .. } => (true, idle_days, false),
@@ -80,6 +71,7 @@ fn describe_actors(
         let invited = has_access && matches!(grantee, Grantee::Person { is_invited: Some(true), .. });
         let id = id_to_wire(id.as_bytes());
         let roles = roles.into_iter().map(str::to_owned).collect();
+        let ended = !has_access;
         actors.push(v1::KnownActor {
             id,
             program,
@@ -87,7 +79,7 @@ fn describe_actors(
             name,
             roles,
             units,
-            ended: !has_access,
+            ended,
             idle_days,
             unreviewed,
             invited,
@@ -110,11 +102,10 @@ pub(super) fn actors_json(actors: &[v1::KnownActor]) -> Value {
 }
 
 pub(super) async fn get_access_review(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::GetAccessReviewRequest,
+    call: Call<'_, v1::GetAccessReviewRequest>,
 ) -> ApiResult<v1::GetAccessReviewResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
+    let Call { services, actor, request } = call;
+    call.authorize(Action::Review).await?;
     let view = services.requests().view();
     let head = |row: &ReviewRow| {
         let signed_by = actor_name(services, row.signed.by)?;
@@ -127,10 +118,8 @@ pub(super) async fn get_access_review(
         return Ok(v1::GetAccessReviewResponse { actors, partial, reviews, ..Default::default() });
     }
     let review = head(&rules::privacy_case(view, request.number)?.ok_or(Error::NotFound(ObjectKind::Matter))?)?;
-    let actors = describe_actors(
-        services,
-        rules::reviewed_grantees(view, request.number)?.into_iter().map(|one| (one, true)).collect(),
-    )?;
+    let reviewed = rules::reviewed_grantees(view, request.number)?.into_iter().map(|one| (one, true));
+    let actors = describe_actors(services, reviewed.collect())?;
     let (actors, partial) = filter_visible_actors(services, actor, actors)?;
     let report = json!({
         "number": review.number, "reviewed_at": json_time(review.signed_ms), "reviewed_by": review.signed_by,
@@ -141,11 +130,8 @@ pub(super) async fn get_access_review(
     Ok(v1::GetAccessReviewResponse { as_of: None, review: Some(review), actors, report, reviews, partial })
 }
 
-pub(super) async fn sign_review_draft(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::SignAccessReviewRequest,
-) -> ApiResult<Draft> {
+pub(super) async fn sign_review_draft(call: Call<'_, v1::SignAccessReviewRequest>) -> ApiResult<Draft> {
+    let Call { services, actor, request } = call;
     // A signed review lists everybody, so only a person who may see the whole list can sign it.
     let (_, is_any_hidden) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
     if is_any_hidden {
@@ -153,6 +139,6 @@ pub(super) async fn sign_review_draft(
     }
     let id = matter_id("id", &request.id)?;
     let remarks = check_single_line_text("remarks", &request.remarks, 0, REASON_CHARS_MAX)?;
-    let remarks = Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), remarks.as_bytes())?;
+    let remarks = services.privacy().encrypt_dpo_text(id.as_bytes(), remarks.as_bytes())?;
     Ok(Draft::Plain(Command::SignReview(rules::SignReview { id, remarks })))
 }

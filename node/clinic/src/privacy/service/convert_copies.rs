@@ -1,6 +1,6 @@
 //! Converts requests for a patient's copy, and the pages of that copy.
 
-use super::PrivacyOfficerServices;
+use super::Call;
 use super::convert_access::actors_with_access;
 use super::convert_duties::{actor_name, page_of_rows, parse_time_or_now};
 use crate::agenda;
@@ -22,17 +22,14 @@ use plantao_node_rules::clinic::images::FileCategory;
 use plantao_node_rules::engine::access::{RightScope, scope};
 use plantao_node_rules::security::dpo as rules;
 use plantao_node_rules::security::dpo::CopyRequestRow;
-use plantao_node_rules::{Actor, ClusterTime, Command, Role, rows};
+use plantao_node_rules::{ClusterTime, Command, Role, rows};
 use plantao_proto::public::v1::{self, copy_item::Item};
 use plantao_text::Phrase;
 use std::collections::BTreeMap;
 
-pub(super) async fn open_request_draft(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::OpenCopyRequestRequest,
-) -> ApiResult<Draft> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Create).await?;
+pub(super) async fn open_request_draft(call: Call<'_, v1::OpenCopyRequestRequest>) -> ApiResult<Draft> {
+    let Call { services, request, .. } = call;
+    call.authorize(Action::Create).await?;
     let open = rules::OpenCopy {
         id: matter_id("id", &request.id)?,
         patient: patient_id("patient_id", &request.patient_id)?,
@@ -50,27 +47,21 @@ pub(super) async fn open_request_draft(
     Ok(Draft::Plain(Command::OpenCopy(open)))
 }
 
-pub(super) async fn end_request_draft(
-    _: &PrivacyOfficerServices,
-    _: &Actor,
-    request: &v1::EndCopyRequestRequest,
-) -> ApiResult<Draft> {
-    Ok(Draft::Plain(Command::EndCopy(rules::EndCopy { number: request.number, is_delivered: request.delivered })))
+pub(super) async fn end_request_draft(call: Call<'_, v1::EndCopyRequestRequest>) -> ApiResult<Draft> {
+    Ok(Draft::Plain(Command::EndCopy(rules::EndCopy {
+        number: call.request.number,
+        is_delivered: call.request.delivered,
+    })))
 }
 
-pub(super) async fn copy_exported_draft(
-    _: &PrivacyOfficerServices,
-    _: &Actor,
-    request: &v1::NoteCopyExportedRequest,
-) -> ApiResult<Draft> {
-    Ok(Draft::Plain(Command::NoteExported(rules::NoteExported(request.number))))
+pub(super) async fn copy_exported_draft(call: Call<'_, v1::NoteCopyExportedRequest>) -> ApiResult<Draft> {
+    Ok(Draft::Plain(Command::NoteExported(rules::NoteExported(call.request.number))))
 }
 
 pub(super) async fn list_copy_requests(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::ListCopyRequestsRequest,
+    call: Call<'_, v1::ListCopyRequestsRequest>,
 ) -> ApiResult<v1::ListCopyRequestsResponse> {
+    let Call { services, actor, request } = call;
     let requests = services.requests();
     let reviews = |role| scope(role, Module::Privacy, Action::Review) != RightScope::Nowhere;
     let sees_all = reviews(requests.actor_in_role(actor, reviews)?.role);
@@ -100,18 +91,12 @@ pub(super) async fn list_copy_requests(
             ended_ms: row.ended.map_or(0, |(signed, _)| signed.at.millis()),
         })
     };
-    Ok(v1::ListCopyRequestsResponse {
-        as_of: None,
-        requests: found.iter().map(shown).collect::<ApiResult<_>>()?,
-        next_page_token,
-    })
+    let requests = found.iter().map(shown).collect::<ApiResult<_>>()?;
+    Ok(v1::ListCopyRequestsResponse { as_of: None, requests, next_page_token })
 }
 
-pub(super) async fn read_copy_page(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::ReadCopyRequest,
-) -> ApiResult<v1::ReadCopyResponse> {
+pub(super) async fn read_copy_page(call: Call<'_, v1::ReadCopyRequest>) -> ApiResult<v1::ReadCopyResponse> {
+    let Call { services, actor, request } = call;
     let Some(from) = PatientCopyCursor::parse(&request.page_token) else {
         return invalid("page_token", Phrase("service-not-valid-token-of-list"));
     };

@@ -1,12 +1,13 @@
 //! Converts duties, settings, alerts and countries. Also holds the helpers that the other `convert` files share.
 
-use super::PrivacyOfficerServices;
+use super::Call;
+use super::Services;
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, copy_id, id_to_wire, invalid, parse_optional};
 use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
+use crate::map_variants;
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::{Draft, Requests};
-use crate::privacy::Privacy;
 use crate::privacy::dpo::duties::{DutyKind, OfficerDuty, list_duties};
 use crate::privacy::dpo::{calendar, residency};
 use bytes::Bytes;
@@ -15,7 +16,7 @@ use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::security::dpo as rules;
 use plantao_node_rules::security::dpo::{AlertKind, AlertRow, Holiday, PrivacyCase, PrivacySettings};
 use plantao_node_rules::security::privacy::KeyHolder;
-use plantao_node_rules::{Actor, ActorId, ClusterTime, Command, NodeId, Sealed, View, rows};
+use plantao_node_rules::{ActorId, ClusterTime, Command, NodeId, Sealed, View, rows};
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
@@ -24,21 +25,17 @@ pub(super) fn cluster_name(requests: &Requests) -> ApiResult<String> {
 }
 
 /// Returns the actor's name, or an empty string if the cluster has none.
-pub(super) fn actor_name(services: &PrivacyOfficerServices, id: ActorId) -> ApiResult<String> {
+pub(super) fn actor_name(services: &Services, id: ActorId) -> ApiResult<String> {
     Ok(Profiles::new(services.requests()).author_names([id].into_iter())?.remove(&id).unwrap_or_default())
 }
 
-pub(super) fn decrypt_text(services: &PrivacyOfficerServices, object: &[u8; 16], sealed: &Sealed) -> ApiResult<String> {
-    Ok(String::from_utf8_lossy(&Privacy::new(services.requests()).decrypt_dpo_text(object, sealed)?).into_owned())
+pub(super) fn decrypt_text(services: &Services, object: &[u8; 16], sealed: &Sealed) -> ApiResult<String> {
+    Ok(String::from_utf8_lossy(&services.privacy().decrypt_dpo_text(object, sealed)?).into_owned())
 }
 
 /// Parses a time, where 0 means now. The rules clamp a future time to the present. A time far ahead is refused as a typing error
 /// that would postpone a deadline.
-pub(super) fn parse_time_or_now(
-    services: &PrivacyOfficerServices,
-    field: &'static str,
-    ms: i64,
-) -> ApiResult<ClusterTime> {
+pub(super) fn parse_time_or_now(services: &Services, field: &'static str, ms: i64) -> ApiResult<ClusterTime> {
     /// A caller may give today's date as today at noon, which can be in the future.
     const AHEAD_MS_MAX: i64 = 13 * 3_600_000;
     match ms {
@@ -88,24 +85,18 @@ pub(super) fn page_of_rows<T: PrivacyCase>(
     Ok((items, next))
 }
 
-pub(super) async fn get_overview(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    _: &v1::GetDeskRequest,
-) -> ApiResult<v1::GetDeskResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Read).await?;
-    let view = services.requests().view();
+pub(super) async fn get_overview(call: Call<'_, v1::GetDeskRequest>) -> ApiResult<v1::GetDeskResponse> {
+    call.authorize(Action::Read).await?;
+    let view = call.services.requests().view();
     let set = rules::privacy_settings(view)?;
     let (night_from, night_until) = set.night;
     let holiday = |Holiday { year, month, day }: &Holiday| {
         format!("{}{month:02}-{day:02}", year.map(|year| format!("{year:04}-")).unwrap_or_default())
     };
+    let duties = list_duties(view, &call.services.zone, call.services.requests().consensus().cluster_time())?;
     Ok(v1::GetDeskResponse {
         as_of: None,
-        duties: list_duties(view, &services.zone, services.requests().consensus().cluster_time())?
-            .iter()
-            .map(duty_to_wire)
-            .collect(),
+        duties: duties.iter().map(duty_to_wire).collect(),
         settings: Some(v1::DeskSettings {
             charts_per_hour: set.charts_per_hour,
             night_from: night_from.into(),
@@ -120,29 +111,17 @@ pub(super) async fn get_overview(
 }
 
 fn duty_to_wire(duty: &OfficerDuty) -> v1::Duty {
-    let kind = match duty.kind {
-        DutyKind::IncidentNotices => v1::DutyKind::IncidentNotices,
-        DutyKind::IncidentSupplement => v1::DutyKind::IncidentSupplement,
-        DutyKind::IncidentDeclaration => v1::DutyKind::IncidentDeclaration,
-        DutyKind::IncidentClosing => v1::DutyKind::IncidentClosing,
-        DutyKind::PatientCopy => v1::DutyKind::PatientCopy,
-        DutyKind::Alerts => v1::DutyKind::Alerts,
-        DutyKind::AccessReview => v1::DutyKind::AccessReview,
-        DutyKind::Practice => v1::DutyKind::Practice,
-        DutyKind::Residency => v1::DutyKind::Residency,
-        DutyKind::Statement => v1::DutyKind::Statement,
-    };
+    let kind = map_variants!(duty.kind, DutyKind => v1::DutyKind {
+        IncidentNotices, IncidentSupplement, IncidentDeclaration, IncidentClosing, PatientCopy, Alerts, AccessReview,
+        Practice, Residency, Statement,
+    });
     let (due_day, days_left) = duty.deadline.map(|(day, left)| (day.to_string(), left)).unwrap_or_default();
     let OfficerDuty { number, count, is_due: due, is_practice: practice, .. } = *duty;
     v1::Duty { kind: kind.into(), number, count, due_day, days_left, due, practice }
 }
 
-pub(super) async fn settings_draft(
-    _: &PrivacyOfficerServices,
-    _: &Actor,
-    request: &v1::SetDeskSettingsRequest,
-) -> ApiResult<Draft> {
-    let Some(set) = &request.settings else { return invalid("settings", Phrase("request-missing")) };
+pub(super) async fn settings_draft(call: Call<'_, v1::SetDeskSettingsRequest>) -> ApiResult<Draft> {
+    let Some(set) = &call.request.settings else { return invalid("settings", Phrase("request-missing")) };
     let hour = |field, hour| {
         u8::try_from(hour).ok().filter(|hour| *hour < 24).map_or(invalid(field, Phrase("service-not-hour-from-0")), Ok)
     };
@@ -170,19 +149,15 @@ fn alert_object_id(number: u32) -> [u8; 16] {
     u128::from(number).to_be_bytes()
 }
 
-pub(super) async fn list_alerts(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::ListAlertsRequest,
-) -> ApiResult<v1::ListAlertsResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
-    let filter = |row: &AlertRow| !request.only_waiting || row.reviewed.is_none();
-    let (found, next_page_token) = page_of_rows(services.requests().view(), request.page.as_ref(), filter)?;
-    let alerts = found.iter().map(|row| alert_to_wire(services, row)).collect::<ApiResult<_>>()?;
+pub(super) async fn list_alerts(call: Call<'_, v1::ListAlertsRequest>) -> ApiResult<v1::ListAlertsResponse> {
+    call.authorize(Action::Review).await?;
+    let filter = |row: &AlertRow| !call.request.only_waiting || row.reviewed.is_none();
+    let (found, next_page_token) = page_of_rows(call.services.requests().view(), call.request.page.as_ref(), filter)?;
+    let alerts = found.iter().map(|row| alert_to_wire(call.services, row)).collect::<ApiResult<_>>()?;
     Ok(v1::ListAlertsResponse { as_of: None, alerts, next_page_token })
 }
 
-fn alert_to_wire(services: &PrivacyOfficerServices, row: &AlertRow) -> ApiResult<v1::Alert> {
+fn alert_to_wire(services: &Services, row: &AlertRow) -> ApiResult<v1::Alert> {
     let kind = match row.usage.kind {
         AlertKind::ManyCharts | AlertKind::ManyChartsByProgram => v1::AlertKind::ManyCharts,
         AlertKind::Night => v1::AlertKind::Night,
@@ -205,24 +180,16 @@ fn alert_to_wire(services: &PrivacyOfficerServices, row: &AlertRow) -> ApiResult
     Ok(alert)
 }
 
-pub(super) async fn review_alert_draft(
-    services: &PrivacyOfficerServices,
-    _: &Actor,
-    request: &v1::ReviewAlertRequest,
-) -> ApiResult<Draft> {
-    let explanation = check_single_line_text("explanation", &request.explanation, 1, REASON_CHARS_MAX)?;
+pub(super) async fn review_alert_draft(call: Call<'_, v1::ReviewAlertRequest>) -> ApiResult<Draft> {
+    let explanation = check_single_line_text("explanation", &call.request.explanation, 1, REASON_CHARS_MAX)?;
     let sealed =
-        Privacy::new(services.requests()).encrypt_dpo_text(&alert_object_id(request.number), explanation.as_bytes())?;
-    Ok(Draft::Plain(Command::ReviewAlert(rules::ReviewAlert(request.number, sealed))))
+        call.services.privacy().encrypt_dpo_text(&alert_object_id(call.request.number), explanation.as_bytes())?;
+    Ok(Draft::Plain(Command::ReviewAlert(rules::ReviewAlert(call.request.number, sealed))))
 }
 
-pub(super) async fn get_residency(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    _: &v1::GetResidencyRequest,
-) -> ApiResult<v1::GetResidencyResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Read).await?;
-    let view = services.requests().view();
+pub(super) async fn get_residency(call: Call<'_, v1::GetResidencyRequest>) -> ApiResult<v1::GetResidencyResponse> {
+    call.authorize(Action::Read).await?;
+    let view = call.services.requests().view();
     let bases =
         rules::transfer_bases(view)?.into_iter().map(|(country, basis)| v1::TransferBasis { country, basis }).collect();
     Ok(v1::GetResidencyResponse { as_of: None, places: locations_to_wire(view)?, bases })
@@ -236,26 +203,22 @@ pub(super) fn locations_to_wire(view: &dyn View) -> ApiResult<Vec<v1::Residence>
             KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, id_to_wire(copy.as_bytes())),
         };
         let confirmed_ms = place.confirmed_at.map_or(0, ClusterTime::millis);
-        let basis = place.basis.unwrap_or_default();
+        let residency::DataLocation { name, country, basis, .. } = place;
         v1::Residence {
             kind: kind.into(),
             node_id,
             copy_id,
-            name: place.name,
-            country: place.country,
+            name,
+            country,
             confirmed_ms,
-            basis,
+            basis: basis.unwrap_or_default(),
         }
     };
     Ok(residency::data_locations(view)?.into_iter().map(residence).collect())
 }
 
-pub(super) async fn transfer_basis_draft(
-    _: &PrivacyOfficerServices,
-    _: &Actor,
-    request: &v1::SetTransferBasisRequest,
-) -> ApiResult<Draft> {
-    let Some(v1::TransferBasis { country, basis }) = &request.basis else {
+pub(super) async fn transfer_basis_draft(call: Call<'_, v1::SetTransferBasisRequest>) -> ApiResult<Draft> {
+    let Some(v1::TransferBasis { country, basis }) = &call.request.basis else {
         return invalid("basis", Phrase("request-missing"));
     };
     let basis = check_single_line_text("basis", basis, 0, plantao_node_rules::model::limits::REASON_BYTES_MAX)?;
@@ -265,16 +228,12 @@ pub(super) async fn transfer_basis_draft(
     Ok(Draft::Plain(Command::SetTransferBasis(rules::SetTransferBasis { country, basis })))
 }
 
-pub(super) async fn country_draft(
-    _: &PrivacyOfficerServices,
-    _: &Actor,
-    request: &v1::DeclareCountryRequest,
-) -> ApiResult<Draft> {
+pub(super) async fn country_draft(call: Call<'_, v1::DeclareCountryRequest>) -> ApiResult<Draft> {
     use v1::declare_country_request::Place;
-    let holder = match &request.place {
+    let holder = match &call.request.place {
         Some(Place::NodeId(node)) => KeyHolder::Node(NodeId(*node)),
         Some(Place::CopyId(copy)) => KeyHolder::Copy(copy_id("copy_id", copy)?),
         None => return invalid("place", Phrase("service-name-node-or-copy")),
     };
-    Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, parse_country(&request.country)?))))
+    Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, parse_country(&call.request.country)?))))
 }

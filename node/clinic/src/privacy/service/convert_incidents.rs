@@ -1,7 +1,8 @@
 //! Converts the file of an incident, and counts its patients.
 
+use super::Call;
 use super::convert_duties::{actor_name, decrypt_text, page_of_rows, parse_recent_time, parse_time_or_now};
-use super::{PrivacyOfficerServices, convert_letters, convert_theft};
+use super::{Services, convert_letters, convert_theft};
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, actor_id, id_to_wire, invalid, matter_id, parse_optional, patient_id};
 use crate::grpc::validate::check_single_line_text;
@@ -16,7 +17,7 @@ use plantao_node_rules::security::dpo as rules;
 use plantao_node_rules::security::dpo::{
     AffectedCounts, AffectedScope, IncidentDutyStep, IncidentEntryRow, IncidentRow, IncidentStep, ResponsePhase,
 };
-use plantao_node_rules::{Actor, ClusterTime, Command, rows};
+use plantao_node_rules::{ClusterTime, Command, rows};
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_entry};
 use plantao_text::Phrase;
 use std::collections::BTreeMap;
@@ -58,34 +59,26 @@ fn enum_to_wire<T: PartialEq, W: Copy + Into<i32>>(pairs: &[(T, W)], value: &T) 
 }
 
 fn parse_enum<T: Copy, W: Copy + Into<i32>>(pairs: &[(T, W)], value: i32) -> ApiResult<T> {
-    pairs
-        .iter()
-        .find(|(_, wire)| (*wire).into() == value)
-        .map_or(invalid("entry.step", Phrase("request-missing")), |(one, _)| Ok(*one))
+    let found = pairs.iter().find(|(_, wire)| (*wire).into() == value);
+    found.map_or(invalid("entry.step", Phrase("request-missing")), |(one, _)| Ok(*one))
 }
 
-pub(super) async fn open_incident_draft(
-    services: &PrivacyOfficerServices,
-    _: &Actor,
-    request: &v1::OpenIncidentRequest,
-) -> ApiResult<Draft> {
+pub(super) async fn open_incident_draft(call: Call<'_, v1::OpenIncidentRequest>) -> ApiResult<Draft> {
+    let Call { services, request, .. } = call;
     let id = matter_id("id", &request.id)?;
     let title = check_single_line_text("title", &request.title, 1, TITLE_CHARS_MAX)?;
     Ok(Draft::Plain(Command::OpenIncident(rules::OpenIncident {
         id,
-        title: Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), title.as_bytes())?,
+        title: services.privacy().encrypt_dpo_text(id.as_bytes(), title.as_bytes())?,
         known_at: parse_time_or_now(services, "known_ms", request.known_ms)?,
         is_practice: request.practice,
         alert: Some(request.alert).filter(|alert| *alert != 0),
     })))
 }
 
-pub(super) async fn incident_entry_draft(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::AddIncidentEntryRequest,
-) -> ApiResult<Draft> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Amend).await?;
+pub(super) async fn incident_entry_draft(call: Call<'_, v1::AddIncidentEntryRequest>) -> ApiResult<Draft> {
+    let Call { services, request, .. } = call;
+    call.authorize(Action::Amend).await?;
     let (id, Some(v1::IncidentEntry { step: Some(step), text, done_ms, .. })) =
         (matter_id("id", &request.id)?, &request.entry)
     else {
@@ -114,14 +107,12 @@ pub(super) async fn incident_entry_draft(
             let scope = parse_scope(&v1::IncidentScope { to_ms, ..asked.clone() })?;
             tokio::time::sleep(READS_REACH_AUDIT_TRAIL).await;
             services.requests().catch_up().await?;
-            services
-                .run_exclusive_scan(move |services| {
-                    count_affected(services, &scope).map(|counted| IncidentStep::Scope(scope, counted))
-                })
-                .await?
+            let count =
+                move |services: &_| count_affected(services, &scope).map(|counted| IncidentStep::Scope(scope, counted));
+            services.run_exclusive_scan(count).await?
         }
     };
-    let text = Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), text.as_bytes())?;
+    let text = services.privacy().encrypt_dpo_text(id.as_bytes(), text.as_bytes())?;
     Ok(Draft::Plain(Command::AddIncidentEntry(rules::AddIncidentEntry { id, number: request.number, step, text })))
 }
 
@@ -142,7 +133,7 @@ fn parse_scope(asked: &v1::IncidentScope) -> ApiResult<AffectedScope> {
 }
 
 /// Counts the patients that `parse_scope` affects. Blocks the thread.
-fn count_affected(services: &PrivacyOfficerServices, scope: &AffectedScope) -> ApiResult<AffectedCounts> {
+fn count_affected(services: &Services, scope: &AffectedScope) -> ApiResult<AffectedCounts> {
     let requests = services.requests();
     let mut counted = AffectedCounts::default();
     let day = services.zone.local_time(scope.end().min(requests.consensus().cluster_time())).date();
@@ -162,7 +153,7 @@ fn count_affected(services: &PrivacyOfficerServices, scope: &AffectedScope) -> A
 pub(super) type AffectedCountCache = Arc<Mutex<BTreeMap<u32, (AffectedScope, u64, AffectedCounts)>>>;
 
 /// Recounts an open incident if the audit trail has news for it, since cut-off units report reads late. Blocks the thread.
-fn recount_incident(services: &PrivacyOfficerServices, number: u32, scope: AffectedScope) -> ApiResult<AffectedCounts> {
+fn recount_incident(services: &Services, number: u32, scope: AffectedScope) -> ApiResult<AffectedCounts> {
     let view = services.requests().view();
     let counts = || services.counts.lock().unwrap_or_else(PoisonError::into_inner);
     let head = rows::audit_head(view)?.sequence;
@@ -177,27 +168,20 @@ fn recount_incident(services: &PrivacyOfficerServices, number: u32, scope: Affec
     Ok(counted)
 }
 
-pub(super) async fn list_incidents(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::ListIncidentsRequest,
-) -> ApiResult<v1::ListIncidentsResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
-    let (found, next_page_token) = page_of_rows(services.requests().view(), request.page.as_ref(), |_| true)?;
-    let incidents = found.iter().map(|row| incident_to_wire(services, row)).collect::<ApiResult<_>>()?;
+pub(super) async fn list_incidents(call: Call<'_, v1::ListIncidentsRequest>) -> ApiResult<v1::ListIncidentsResponse> {
+    call.authorize(Action::Review).await?;
+    let (found, next_page_token) = page_of_rows(call.services.requests().view(), call.request.page.as_ref(), |_| true)?;
+    let incidents = found.iter().map(|row| incident_to_wire(call.services, row)).collect::<ApiResult<_>>()?;
     Ok(v1::ListIncidentsResponse { as_of: None, incidents, next_page_token })
 }
 
-fn incident_row(services: &PrivacyOfficerServices, number: u32) -> ApiResult<IncidentRow> {
+fn incident_row(services: &Services, number: u32) -> ApiResult<IncidentRow> {
     rules::privacy_case(services.requests().view(), number)?.ok_or(Error::NotFound(ObjectKind::Matter))
 }
 
-pub(super) async fn get_incident(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::GetIncidentRequest,
-) -> ApiResult<v1::GetIncidentResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
+pub(super) async fn get_incident(call: Call<'_, v1::GetIncidentRequest>) -> ApiResult<v1::GetIncidentResponse> {
+    let Call { services, request, .. } = call;
+    call.authorize(Action::Review).await?;
     let mut row = incident_row(services, request.number)?;
     let is_open = row.decided_at(IncidentDutyStep::Closed).is_none();
     let mut gaps = Vec::new();
@@ -214,6 +198,7 @@ pub(super) async fn get_incident(
     let theft = convert_theft::theft_report(services, &incident)?;
     let mut report = convert_letters::report_json(services, &row, &incident, &entries)?;
     report["door"] = theft.as_ref().map(convert_theft::gateway_json).into();
+    let missing = convert_letters::undocumented_phases(&incident, &entries);
     Ok(v1::GetIncidentResponse {
         as_of: None,
         report: services.sign_report("signed_incident", report)?,
@@ -221,10 +206,7 @@ pub(super) async fn get_incident(
         authority_draft: [if gaps.is_empty() { "" } else { COUNT_IN_DOUBT }, &facts.regulator_draft()].concat(),
         patients_draft: facts.patients_draft(),
         declaration_draft: convert_letters::notice_declaration_text(services, &facts, &incident, &entries),
-        missing: convert_letters::undocumented_incident_phases(&incident, &entries)
-            .into_iter()
-            .map(Into::into)
-            .collect(),
+        missing: missing.into_iter().map(Into::into).collect(),
         controller: facts.controller,
         officer: facts.officer,
         incident: Some(incident),
@@ -232,7 +214,7 @@ pub(super) async fn get_incident(
     })
 }
 
-fn incident_to_wire(services: &PrivacyOfficerServices, row: &IncidentRow) -> ApiResult<v1::Incident> {
+fn incident_to_wire(services: &Services, row: &IncidentRow) -> ApiResult<v1::Incident> {
     let deadlines = DeadlineCalculator::new(services.requests().view(), &services.zone)?;
     let ms = |at: Option<ClusterTime>| at.map_or(0, ClusterTime::millis);
     let (scope, affected) = row.scope.as_ref().map(|(scope, counted)| scope_to_wire(scope, *counted)).unzip();
@@ -257,10 +239,8 @@ fn incident_to_wire(services: &PrivacyOfficerServices, row: &IncidentRow) -> Api
     })
 }
 
-fn entry_to_wire(
-    services: &PrivacyOfficerServices,
-    IncidentEntryRow { entry, signed }: &IncidentEntryRow,
-) -> ApiResult<v1::IncidentEntry> {
+fn entry_to_wire(services: &Services, row: &IncidentEntryRow) -> ApiResult<v1::IncidentEntry> {
+    let IncidentEntryRow { entry, signed } = row;
     let (step, affected) = match &entry.step {
         IncidentStep::Note(phase) => (incident_entry::Step::Phase(enum_to_wire(&PHASES, phase)), None),
         IncidentStep::Decide(decision) | IncidentStep::Decided(decision, _) => {
@@ -293,18 +273,15 @@ fn scope_to_wire(scope: &AffectedScope, counted: AffectedCounts) -> (v1::Inciden
     (wire_scope, v1::AffectedCount { patients, minors, elderly, without_age })
 }
 
-pub(super) async fn list_affected(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::ListAffectedRequest,
-) -> ApiResult<v1::ListAffectedResponse> {
-    let actor = Privacy::new(services.requests()).authorize_privacy(actor, Action::Amend).await?;
+pub(super) async fn list_affected(call: Call<'_, v1::ListAffectedRequest>) -> ApiResult<v1::ListAffectedResponse> {
+    let Call { services, request, .. } = call;
+    let actor = call.authorize(Action::Amend).await?;
     let Some((scope, _)) = incident_row(services, request.number)?.scope else {
         return invalid("number", Phrase("service-incident-no-scope"));
     };
     let after = parse_optional(&request.page_token, |token| patient_id("page_token", token))?;
     let _one = services.scans.acquire().await;
-    let (page, has_more) = Privacy::new(services.requests()).read_affected_patients(&actor, scope, after).await?;
+    let (page, has_more) = services.privacy().read_affected_patients(&actor, scope, after).await?;
     let next_page_token = page.last().filter(|_| has_more).map(|(id, _)| id_to_wire(id.as_bytes())).unwrap_or_default();
     let patients = page.into_iter().map(|(id, who)| v1::AffectedPatient {
         id: id_to_wire(id.as_bytes()),

@@ -1,9 +1,10 @@
 //! Converts the inventory and the statistics, both of which count the whole clinic.
 
+use super::Call;
 use super::convert_access::{actors_json, actors_with_access, filter_visible_actors};
 use super::convert_duties::locations_to_wire;
 use super::convert_theft::unit_servers as unit_computers;
-use super::{PrivacyOfficerServices, json_enum_name, json_time};
+use super::{Services, json_enum_name, json_time};
 use crate::agenda::convert::state_to_wire;
 use crate::grpc::convert::{ApiResult, invalid, role_name};
 use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
@@ -19,7 +20,7 @@ use plantao_node_rules::clinic::images::is_limited_to_consent_forms;
 use plantao_node_rules::engine::access::{RightScope, scope};
 use plantao_node_rules::security::dpo::SetStatement;
 use plantao_node_rules::security::{computers, dpo as rules};
-use plantao_node_rules::{Actor, Command, rows};
+use plantao_node_rules::{Command, rows};
 use plantao_proto::public::v1::{self, DataClass, statistics_cell};
 use plantao_text::Phrase;
 use prost::Message as _;
@@ -57,10 +58,6 @@ fn count_missing_fields(statement: &v1::Statement) -> u32 {
     statement_fields(statement).map(|text| u32::from(text.trim().is_empty())).sum()
 }
 
-pub(super) fn read_processing_statement(services: &PrivacyOfficerServices) -> ApiResult<v1::Statement> {
-    read_statement(services.requests())
-}
-
 /// Returns the data controller's name, or else the cluster's. A statement that cannot be decrypted must not block anybody's work.
 pub(crate) fn clinic_name(requests: &Requests) -> ApiResult<String> {
     match read_statement(requests) {
@@ -69,44 +66,34 @@ pub(crate) fn clinic_name(requests: &Requests) -> ApiResult<String> {
     }
 }
 
-fn read_statement(requests: &Requests) -> ApiResult<v1::Statement> {
+pub(super) fn read_statement(requests: &Requests) -> ApiResult<v1::Statement> {
     let sealed = rules::inventory_statement(requests.view())?.map(|row| row.content).unwrap_or_default();
     let bytes = Privacy::new(requests).decrypt_dpo_text(STATEMENT_ID, &sealed)?;
     v1::Statement::decode(bytes.as_slice()).map(fill_missing_data_classes).map_err(|_| Error::Damaged)
 }
 
-pub(super) async fn processing_statement_draft(
-    services: &PrivacyOfficerServices,
-    _: &Actor,
-    request: &v1::SetStatementRequest,
-) -> ApiResult<Draft> {
-    let Some(statement) = request.statement.clone().map(fill_missing_data_classes) else {
+pub(super) async fn processing_statement_draft(call: Call<'_, v1::SetStatementRequest>) -> ApiResult<Draft> {
+    let Some(statement) = call.request.statement.clone().map(fill_missing_data_classes) else {
         return invalid("statement", Phrase("request-missing"));
     };
     statement_fields(&statement)
         .try_for_each(|text| check_single_line_text("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
-    let content = Privacy::new(services.requests()).encrypt_dpo_text(STATEMENT_ID, &statement.encode_to_vec())?;
+    let content = call.services.privacy().encrypt_dpo_text(STATEMENT_ID, &statement.encode_to_vec())?;
     Ok(Draft::Plain(Command::SetStatement(SetStatement { content, missing: count_missing_fields(&statement) })))
 }
 
-pub(super) async fn get_inventory(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::GetInventoryRequest,
-) -> ApiResult<v1::GetInventoryResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
-    let statement = read_processing_statement(services)?;
+pub(super) async fn get_inventory(call: Call<'_, v1::GetInventoryRequest>) -> ApiResult<v1::GetInventoryResponse> {
+    let Call { services, actor, request } = call;
+    call.authorize(Action::Review).await?;
+    let statement = read_statement(services.requests())?;
     let missing = count_missing_fields(&statement);
     if request.only_statement {
         return Ok(v1::GetInventoryResponse { statement: Some(statement), missing, ..Default::default() });
     }
     let (actors, partial) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
     let places = locations_to_wire(services.requests().view())?;
-    let classes = data_class_facts(
-        services,
-        &actors,
-        services.run_exclusive_scan(|services| Ok(ItemCounts::count_all(services.requests().view())?)).await?,
-    )?;
+    let counts = services.run_exclusive_scan(|services| Ok(ItemCounts::count_all(services.requests().view())?)).await?;
+    let classes = data_class_facts(services, &actors, counts)?;
     let or_null = |text: &str| json!(Some(text).filter(|text| !text.trim().is_empty()));
     let class = |(facts, stated): (&v1::ClassFacts, &v1::ClassStatement)| {
         json!({
@@ -134,9 +121,10 @@ pub(super) async fn get_inventory(
         "computers": computers.iter().map(computer).collect::<Value>(),
     });
     let report = services.sign_report("signed_inventory", report)?;
+    let statement = Some(statement);
     Ok(v1::GetInventoryResponse {
         as_of: None,
-        statement: Some(statement),
+        statement,
         classes,
         actors,
         places,
@@ -148,7 +136,7 @@ pub(super) async fn get_inventory(
 }
 
 fn data_class_facts(
-    services: &PrivacyOfficerServices,
+    services: &Services,
     actors: &[v1::KnownActor],
     counts: ItemCounts,
 ) -> ApiResult<Vec<v1::ClassFacts>> {
@@ -170,38 +158,23 @@ fn data_class_facts(
         };
         // Others can see that a computer's backups exist, but only a person who may get their passwords can read them.
         let action = if module == Module::Backups { Action::HandKey } else { Action::Read };
-        let readers = ClientRole::ALL
-            .into_iter()
-            .filter_map(role_of)
-            .filter(|one| scope(*one, module, action) != RightScope::Nowhere);
+        let all_roles = || ClientRole::ALL.into_iter().filter_map(role_of);
+        let readers = all_roles().filter(|one| scope(*one, module, action) != RightScope::Nowhere);
         let roles = Vec::from_iter(readers.map(|one| role_name(one).to_owned()));
         let programs = actors.iter().filter(|one| one.program && one.roles.iter().any(|own| roles.contains(own)));
         let programs = programs.map(|one| one.name.clone()).collect();
-        let of_consent_forms = ClientRole::ALL
-            .into_iter()
-            .filter_map(role_of)
-            .filter(|one| class == DataClass::Files && is_limited_to_consent_forms(*one));
-        let consent_form_roles = of_consent_forms.map(|one| role_name(one).to_owned()).collect();
+        let of_consent_forms = all_roles().filter(|one| class == DataClass::Files && is_limited_to_consent_forms(*one));
+        let term_roles = of_consent_forms.map(|one| role_name(one).to_owned()).collect();
         let retention_english = say::retention_in_english(retention, rows::privacy_head(view)?.chart_years());
-        Ok(v1::ClassFacts {
-            class: class.into(),
-            count,
-            retention: retention.to_owned(),
-            retention_english,
-            roles,
-            term_roles: consent_form_roles,
-            programs,
-        })
+        let retention = retention.to_owned();
+        Ok(v1::ClassFacts { class: class.into(), count, retention, retention_english, roles, term_roles, programs })
     };
     CLASS_MODULES.into_iter().map(facts).collect()
 }
 
-pub(super) async fn get_statistics(
-    services: &PrivacyOfficerServices,
-    actor: &Actor,
-    request: &v1::GetStatisticsRequest,
-) -> ApiResult<v1::GetStatisticsResponse> {
-    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
+pub(super) async fn get_statistics(call: Call<'_, v1::GetStatisticsRequest>) -> ApiResult<v1::GetStatisticsResponse> {
+    let Call { services, request, .. } = call;
+    call.authorize(Action::Review).await?;
     let Some(year) = i16::try_from(request.year).ok().filter(|year| (1971..=2200).contains(year)) else {
         return invalid("year", Phrase("service-must-from-1971-to-2200"));
     };

@@ -1,8 +1,8 @@
 //! Builds the parts of an incident's file that leave the clinic: the facts for its draft notices, and its signed report.
 
 use super::convert_duties::actor_name;
-use super::convert_inventory::read_processing_statement;
-use super::{PrivacyOfficerServices, json_enum_name, json_time};
+use super::convert_inventory::read_statement;
+use super::{Services, json_enum_name, json_time};
 use crate::grpc::convert::{ApiResult, actor_id};
 use plantao_messages::dpo::IncidentFacts;
 use plantao_node_rules::ClusterTime;
@@ -12,7 +12,7 @@ use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_
 use serde_json::{Value, json};
 
 pub(super) fn incident_facts(
-    services: &PrivacyOfficerServices,
+    services: &Services,
     incident: &v1::Incident,
     entries: &[v1::IncidentEntry],
 ) -> ApiResult<IncidentFacts> {
@@ -23,7 +23,7 @@ pub(super) fn incident_facts(
             |one: &&v1::IncidentEntry| phases.iter().any(|phase| one.step == Some(Step::Phase((*phase).into())));
         Vec::from_iter(entries.iter().filter(is_wanted).map(|one| one.text.as_str())).join("\n")
     };
-    let v1::Statement { controller, officer, processors, .. } = read_processing_statement(services)?;
+    let v1::Statement { controller, officer, processors, .. } = read_statement(services.requests())?;
     let scope = incident.scope.as_ref();
     let notified_ms = [incident.authority_told_ms, incident.patients_told_ms];
     let last_ms = if notified_ms.contains(&0) {
@@ -52,7 +52,7 @@ pub(super) fn incident_facts(
 
 /// Returns the declaration, which is empty until the patients have been notified.
 pub(super) fn notice_declaration_text(
-    services: &PrivacyOfficerServices,
+    services: &Services,
     facts: &IncidentFacts,
     incident: &v1::Incident,
     entries: &[v1::IncidentEntry],
@@ -65,10 +65,7 @@ pub(super) fn notice_declaration_text(
 
 /// Lists the phases that still need a note (Resolution CD/ANPD 15/2024, art. 10, § 1). A reason for sending no notice counts as
 /// the assessment.
-pub(super) fn undocumented_incident_phases(
-    incident: &v1::Incident,
-    entries: &[v1::IncidentEntry],
-) -> Vec<IncidentPhase> {
+pub(super) fn undocumented_phases(incident: &v1::Incident, entries: &[v1::IncidentEntry]) -> Vec<IncidentPhase> {
     use IncidentPhase::{Assessment, Communication, Containment, Eradication, Identification, Recovery};
     let has = |phase: IncidentPhase| entries.iter().any(|one| one.step == Some(Step::Phase(phase.into())));
     let is_needless = |phase| match phase {
@@ -84,14 +81,14 @@ pub(super) fn undocumented_incident_phases(
 }
 
 pub(super) fn report_json(
-    services: &PrivacyOfficerServices,
+    services: &Services,
     row: &IncidentRow,
     incident: &v1::Incident,
     entries: &[v1::IncidentEntry],
 ) -> ApiResult<Value> {
-    let v1::Statement { controller, officer, .. } = read_processing_statement(services)?;
+    let v1::Statement { controller, officer, .. } = read_statement(services.requests())?;
     let text_or_null = |text: &str| json!(Some(text).filter(|text| !text.is_empty()));
-    let missing = undocumented_incident_phases(incident, entries)
+    let missing = undocumented_phases(incident, entries)
         .into_iter()
         .map(|phase| json_enum_name(phase.as_str_name(), "INCIDENT_PHASE_"));
     Ok(json!({
@@ -107,12 +104,12 @@ pub(super) fn report_json(
     }))
 }
 
-fn entry_json(services: &PrivacyOfficerServices, entry: &v1::IncidentEntry) -> ApiResult<Value> {
+fn entry_json(services: &Services, entry: &v1::IncidentEntry) -> ApiResult<Value> {
     let (kind, step) = match entry.step.as_ref().unwrap_or(&Step::Phase(0)) {
-        Step::Phase(phase) => (
-            "phase",
-            json!(json_enum_name(IncidentPhase::try_from(*phase).unwrap_or_default().as_str_name(), "INCIDENT_PHASE_")),
-        ),
+        Step::Phase(phase) => {
+            let name = IncidentPhase::try_from(*phase).unwrap_or_default().as_str_name();
+            ("phase", json!(json_enum_name(name, "INCIDENT_PHASE_")))
+        }
         Step::Decision(decision) => {
             let name = IncidentDecision::try_from(*decision).unwrap_or_default().as_str_name();
             ("decision", json!(json_enum_name(name, "INCIDENT_DECISION_")))

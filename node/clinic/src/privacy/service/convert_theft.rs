@@ -2,7 +2,7 @@
 //! whether a server was unlocked, so clients ask `LockService` for that.
 
 use super::convert_duties::actor_name;
-use super::{PrivacyOfficerServices, json_time};
+use super::{Services, json_time};
 use crate::grpc::convert::{ApiResult, id_to_wire};
 use crate::privacy::dpo::USE_NOTED_EVERY;
 use plantao_node_rules::ops::gateway::rows::{GATEWAY_USES_MAX, GatewayUse, gateway_uses};
@@ -24,18 +24,14 @@ pub(super) fn unit_servers(view: &dyn View) -> ApiResult<Vec<v1::ComputerLock>> 
             Some(row) if row.lock.may_hold_old_keys => LockState::OldKeysMayRemain,
             Some(_) => LockState::Locked,
         };
-        Ok(v1::ComputerLock {
-            node_id: node.get(),
-            name: node_name(view, node)?,
-            state: state.into(),
-            ..Default::default()
-        })
+        let name = node_name(view, node)?;
+        Ok(v1::ComputerLock { node_id: node.get(), name, state: state.into(), ..Default::default() })
     };
     layout::members_with_root_key(view)?.into_iter().map(server).collect()
 }
 
 /// Returns `None` unless the incident's scope names a lost place.
-pub(super) fn theft_report(services: &PrivacyOfficerServices, incident: &v1::Incident) -> ApiResult<Option<v1::Theft>> {
+pub(super) fn theft_report(services: &Services, incident: &v1::Incident) -> ApiResult<Option<v1::Theft>> {
     let Some(scope) = incident.scope.as_ref().filter(|scope| !scope.lost_place.is_empty()) else { return Ok(None) };
     let view = services.requests().view();
     let since_ms = incident.known_ms.min(scope.to_ms - 1);
@@ -51,16 +47,14 @@ pub(super) fn theft_report(services: &PrivacyOfficerServices, incident: &v1::Inc
     let unnoted_ms = i64::try_from(USE_NOTED_EVERY.as_millis()).unwrap_or(DAY_MS);
     uses.retain(|one| one.last_at.millis() + unnoted_ms >= gateway_uses_since_ms);
     uses.sort_by_key(|one| one.first_at);
+    let visits_incomplete = has_dropped || uses.len() > GATEWAY_USES_SHOWN_MAX;
+    let shown = uses.into_iter().take(GATEWAY_USES_SHOWN_MAX);
     Ok(Some(v1::Theft {
         since_ms,
         node_ids: lost.map(|(node, _)| node.get()).collect(),
         visits_since_ms: gateway_uses_since_ms,
-        visits_incomplete: has_dropped || uses.len() > GATEWAY_USES_SHOWN_MAX,
-        visits: uses
-            .into_iter()
-            .take(GATEWAY_USES_SHOWN_MAX)
-            .map(|one| gateway_use_to_wire(services, one))
-            .collect::<ApiResult<_>>()?,
+        visits_incomplete,
+        visits: shown.map(|one| gateway_use_to_wire(services, one)).collect::<ApiResult<_>>()?,
     }))
 }
 
@@ -76,10 +70,8 @@ pub(super) fn gateway_json(theft: &v1::Theft) -> Value {
     json!({ "since": json_time(theft.visits_since_ms), "incomplete": theft.visits_incomplete, "visits": gateway_uses })
 }
 
-fn gateway_use_to_wire(
-    services: &PrivacyOfficerServices,
-    GatewayUse { browser, person, first_at, last_at }: GatewayUse,
-) -> ApiResult<v1::DoorVisit> {
+fn gateway_use_to_wire(services: &Services, visit: GatewayUse) -> ApiResult<v1::DoorVisit> {
+    let GatewayUse { browser, person, first_at, last_at } = visit;
     let [a, b, c, ..] = browser.id.to_bytes();
     Ok(v1::DoorVisit {
         actor_id: person.map(|id| id_to_wire(id.as_bytes())).unwrap_or_default(),

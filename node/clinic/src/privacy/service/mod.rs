@@ -14,6 +14,8 @@ use crate::grpc::convert::ApiResult;
 use crate::grpc::{PublicServices, caller_of, convert, header_of};
 use crate::pipeline::{Error, Requests};
 use plantao_node_base::work::blocking;
+use plantao_node_rules::Actor;
+use plantao_node_rules::clinic::audit::Action;
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
@@ -34,6 +36,21 @@ pub struct PrivacyOfficerServices {
     counts: convert_incidents::AffectedCountCache,
 }
 
+type Services = PrivacyOfficerServices;
+
+/// One call of the service, after its caller has been identified.
+struct Call<'a, T> {
+    services: &'a Services,
+    actor: &'a Actor,
+    request: &'a T,
+}
+
+impl<T> Call<'_, T> {
+    async fn authorize(&self, action: Action) -> ApiResult<Actor> {
+        self.services.privacy().authorize_privacy(self.actor, action).await
+    }
+}
+
 impl PrivacyOfficerServices {
     pub fn new(common: PublicServices, zone: CalendarZone) -> Self {
         Self { common, zone, scans: Arc::new(Semaphore::new(1)), counts: Arc::default() }
@@ -41,6 +58,10 @@ impl PrivacyOfficerServices {
 
     fn requests(&self) -> &Requests {
         &self.common.requests
+    }
+
+    fn privacy(&self) -> Privacy<'_> {
+        Privacy::new(self.requests())
     }
 
     /// Runs `work` under the scan permit. `work` keeps the permit, because it continues if the caller disconnects.
@@ -58,7 +79,7 @@ impl PrivacyOfficerServices {
 
     /// Adds the fields that every report has, and signs the report with the cluster's key.
     fn sign_report(&self, kind: &str, mut report: Value) -> ApiResult<Option<v1::SignedReport>> {
-        let keys = Privacy::new(self.requests()).signing_keys()?;
+        let keys = self.privacy().signing_keys()?;
         let signer = keys.signer();
         report["schema_version"] = json!(1);
         report["kind"] = json!(kind);
@@ -81,7 +102,7 @@ fn json_enum_name(name: &str, prefix: &str) -> String {
     name.trim_start_matches(prefix).to_lowercase()
 }
 
-/// Unlike [`super::writes`], this macro passes the services and the actor to each draft, which may encrypt or count.
+/// Unlike [`crate::writes`], this macro passes the services and the actor to each draft, which may encrypt or count.
 macro_rules! methods {
     (
         writes { $($write:ident: $draft_request:ident -> $outcome:ident, $draft:path;)* }
@@ -93,14 +114,15 @@ macro_rules! methods {
 let message = request.get_ref();
                 let header = header_of(self.requests(), message)?;
                 let calls = Calls::new(self.requests());
-                let draft = $draft(self, &calls.identify_caller(&who).await?, message).await?;
+                let actor = &calls.identify_caller(&who).await?;
+                let draft = $draft(Call { services: self, actor, request: message }).await?;
                 let written = calls.write(&who, header, stringify!($write), &message.encode_to_vec(), draft).await?;
                 Ok(v1::$outcome { outcome: convert::outcome_to_wire(written) })
             })*
 
             $(async fn $read(&self, request: Request<v1::$request>) -> Reply<v1::$response> {
                 let (actor, as_of) = self.common.begin_read(&request).await?;
-                let answer = $answer(self, &actor, request.get_ref()).await?;
+                let answer = $answer(Call { services: self, actor: &actor, request: request.get_ref() }).await?;
                 Ok(v1::$response { as_of, ..answer })
             })*
         }

@@ -1,6 +1,7 @@
 //! Converts an outbox and the open pending items to admin API messages.
 
 use plantao_node_clinic::directory::units;
+use plantao_node_clinic::map_variants;
 use plantao_node_clinic::outbox::{EntrySummary, MirrorState, OutboxImportResult, OutboxRequests};
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_clinic::pipeline::{Error, Requests};
@@ -46,16 +47,9 @@ pub(super) fn outbox_response(requests: &Requests, node: &NodeIdentity) -> Resul
 }
 
 fn outbox_state_to_wire(state: OutboxState) -> v1::OutboxState {
-    match state {
-        OutboxState::Ready => v1::OutboxState::Ready,
-        OutboxState::Accepting => v1::OutboxState::Accepting,
-        OutboxState::TurnedOff => v1::OutboxState::TurnedOff,
-        OutboxState::NoUnit => v1::OutboxState::NoUnit,
-        OutboxState::Sealed => v1::OutboxState::Sealed,
-        OutboxState::RolledBack => v1::OutboxState::OldCopy,
-        OutboxState::CutOffTooLong => v1::OutboxState::CutOffTooLong,
-        OutboxState::Full => v1::OutboxState::Full,
-    }
+    map_variants!(state, OutboxState => v1::OutboxState {
+        Ready, Accepting, TurnedOff, NoUnit, Sealed, RolledBack as OldCopy, CutOffTooLong, Full,
+    })
 }
 
 fn outbox_entry_to_wire(listed: &EntrySummary) -> v1::OutboxEntry {

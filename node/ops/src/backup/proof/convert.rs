@@ -6,6 +6,7 @@ use super::{
 };
 use bytes::Bytes;
 use plantao_net::time::millis;
+use plantao_node_clinic::map_variants;
 use plantao_node_rules::rows::ImageCursor;
 use plantao_node_rules::{ClusterTime, ImageId, PatientId};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
@@ -27,7 +28,7 @@ pub(super) fn parse_query(request: &wire::ListCopiesRequest) -> Result<CopiesQue
         asked => asked.min(PAGE_MAX),
     };
     let after = parse_page_token(&request.page_token)?;
-    let of = match &request.of {
+    Ok(match &request.of {
         Some(Of::ImageId(bytes)) => CopiesQuery::Image(ImageId::from_bytes(parse_id("image_id", bytes)?)),
         Some(Of::PatientId(bytes)) => {
             CopiesQuery::Patient(PatientId::from_bytes(parse_id("patient_id", bytes)?), after, limit)
@@ -36,8 +37,7 @@ pub(super) fn parse_query(request: &wire::ListCopiesRequest) -> Result<CopiesQue
         Some(Of::Kind(kind)) if kind == "state" => CopiesQuery::State,
         Some(Of::Kind(_)) => return Err(Status::invalid_argument("kind: `images` or `state`")),
         None => return Err(Status::invalid_argument("of: an image, a patient or a kind")),
-    };
-    Ok(of)
+    })
 }
 
 /// A page token is the time and the id of the last image.
@@ -53,10 +53,6 @@ fn parse_page_token(token: &[u8]) -> Result<Option<ImageCursor>, Status> {
 
 fn page_token(next: &ImageCursor) -> Bytes {
     [next.at.to_key().as_slice(), next.image.as_bytes()].concat().into()
-}
-
-fn ms(time: Duration) -> u64 {
-    millis(time)
 }
 
 pub(super) fn progress_to_wire(now: ProofProgress) -> wire::ProveResponse {
@@ -104,13 +100,13 @@ pub(super) fn proof_report_to_wire(
         applied_index: report.applied_index,
         linearizable: report.linearizable,
         challenge_chunks: u32::try_from(options.challenge_chunks).unwrap_or(u32::MAX),
-        check_age_ms_max: ms(options.check_age_max),
+        check_age_ms_max: millis(options.check_age_max),
         verdict: verdict_to_wire(report.verdict()),
         holders: report.holders.iter().map(holder_to_wire).collect(),
         objects: report.objects.iter().map(objects_report_to_wire).collect(),
         findings: report.findings.iter().map(finding_to_wire).collect(),
         findings_total: report.findings_total,
-        took_ms: ms(took),
+        took_ms: millis(took),
     };
     wire::ProveResponse { part: Some(wire::prove_response::Part::Proof(proof)) }
 }
@@ -132,12 +128,12 @@ fn holder_to_wire(holder: &HolderReport) -> wire::ProofHolder {
         awaited_chunks: holder.awaited_chunks,
         held_chunks: holder.held_chunks,
         held_bytes: holder.held_bytes,
-        check_age_ms: ms(holder.check_age),
+        check_age_ms: millis(holder.check_age),
         bad_total: holder.bad,
         challenged: holder.challenged,
         proved: holder.proved,
         applied_index: holder.applied_index.unwrap_or(0),
-        state_check_age_ms: ms(holder.state_check_age),
+        state_check_age_ms: millis(holder.state_check_age),
         state_agrees: holder.state_agrees,
     }
 }
@@ -159,15 +155,9 @@ fn objects_report_to_wire(report: &ObjectKindReport) -> wire::ProofObjects {
 }
 
 fn finding_to_wire(finding: &ProofFinding) -> wire::ProofFinding {
-    let kind = match finding.kind {
-        FindingKind::Lost => wire::FindingKind::Lost,
-        FindingKind::Awaited => wire::FindingKind::Awaited,
-        FindingKind::Refuted => wire::FindingKind::Refuted,
-        FindingKind::Overdue => wire::FindingKind::Overdue,
-        FindingKind::Silent => wire::FindingKind::Silent,
-        FindingKind::NoStore => wire::FindingKind::NoStore,
-        FindingKind::State => wire::FindingKind::State,
-    };
+    let kind = map_variants!(finding.kind, FindingKind => wire::FindingKind {
+        Lost, Awaited, Refuted, Overdue, Silent, NoStore, State,
+    });
     wire::ProofFinding {
         kind: kind.into(),
         node_id: finding.node.get(),
@@ -209,6 +199,6 @@ fn copy_to_wire(copy: &ObjectCopy) -> wire::Copy {
         answer: node_response_to_wire(copy.answer),
         chunks: copy.chunks,
         held: copy.held,
-        check_age_ms: ms(copy.check_age),
+        check_age_ms: millis(copy.check_age),
     }
 }

@@ -4,7 +4,6 @@
 //! A node runs one proof at a time, and a report names at most 1,000 findings.
 
 use super::{ProofOptions, ProofProgress, ProveError, Prover, convert};
-use futures_util::stream;
 use plantao_net::time::millis;
 use plantao_node_base::entropy::{SharedEntropy, random};
 use plantao_node_base::work;
@@ -16,10 +15,11 @@ use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
 use plantao_text::{Phrase, text};
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::Code;
 use tonic::Status;
 
 /// The number of chunks that each holder must prove, unless the request gives another number.
@@ -102,10 +102,8 @@ fn to_status(error: ProveError) -> Status {
     }
 }
 
-type ProofStream = Pin<Box<dyn stream::Stream<Item = Result<v1::ProveResponse, Status>> + Send>>;
-
 impl rpc::admin::ProofService for ProofServices {
-    type ProveStream = ProofStream;
+    type ProveStream = ReceiverStream<Result<v1::ProveResponse, Status>>;
 
     async fn prove(&self, request: call::Prove) -> Reply<Self::ProveStream> {
         let request = request.into_inner();
@@ -113,38 +111,33 @@ impl rpc::admin::ProofService for ProofServices {
             0 => CHALLENGE_CHUNKS,
             asked if asked <= CHALLENGE_CHUNKS_MAX => asked,
             _ => {
-                return Err(
-                    Status::invalid_argument(format!("challenge_chunks: at most {CHALLENGE_CHUNKS_MAX}")).into()
-                );
+                return Err(Status::invalid_argument(format!("challenge_chunks: at most {CHALLENGE_CHUNKS_MAX}")).into());
             }
         };
         let check_age_max = match request.check_age_ms_max {
             0 => CHECK_AGE,
             asked => Duration::from_millis(asked),
         };
-        let permit = Arc::clone(&self.proofs).try_acquire_owned().map_err(|_| {
-            localized_status(tonic::Code::ResourceExhausted, Phrase("service-another-proof-being-made"))
-        })?;
+        let permit = Arc::clone(&self.proofs)
+            .try_acquire_owned()
+            .map_err(|_| localized_status(Code::ResourceExhausted, Phrase("service-another-proof-being-made")))?;
         let (sender, receiver) = mpsc::channel(PROGRESS_QUEUE_MAX);
         let options = ProofOptions { challenge_chunks, check_age_max };
         work::spawn(self.clone().stream_proof(options, sender, permit));
-        let answers = stream::unfold(receiver, |mut receiver| async move {
-            let answer = receiver.recv().await?;
-            Some((answer, receiver))
-        });
-        Ok(Box::pin(answers))
+        Ok(ReceiverStream::new(receiver))
     }
 
     async fn list_copies(&self, request: call::ListCopies) -> Reply<v1::ListCopiesResponse> {
         let of = convert::parse_query(request.get_ref())?;
-        let _permit = self.lists.try_acquire().map_err(|_| {
-            localized_status(tonic::Code::ResourceExhausted, Phrase("service-too-many-lists-of-copies"))
-        })?;
+        let _permit = self
+            .lists
+            .try_acquire()
+            .map_err(|_| localized_status(Code::ResourceExhausted, Phrase("service-too-many-lists-of-copies")))?;
         let page = self.prover.list_copies(of).await.map_err(to_status)?;
         if let super::CopiesQuery::Image(id) = of
             && page.objects.is_empty()
         {
-            return Err(localized_status(tonic::Code::NotFound, text!("service-there-no-image", id)).into());
+            return Err(localized_status(Code::NotFound, text!("service-there-no-image", id)).into());
         }
         Ok(convert::copies_page_to_wire(&page))
     }

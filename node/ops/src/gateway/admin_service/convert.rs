@@ -67,6 +67,7 @@ pub(crate) fn gateway_to_wire(gateway: &Gateway) -> Result<v1::Door, Error> {
     };
     let account =
         People::new(gateway.requests()).decrypt_gateway_secrets(&row.secrets).ok().and_then(|secrets| secrets.account);
+    let caa_record = (!row.caa_record.is_empty()).then(|| format!("{}. CAA {}", row.name, row.caa_record));
     Ok(v1::Door {
         open: row.is_open,
         challenge_port: row.ports.challenge.into(),
@@ -76,11 +77,7 @@ pub(crate) fn gateway_to_wire(gateway: &Gateway) -> Result<v1::Door, Error> {
         port: row.ports.browsers.into(),
         programs_port: row.ports.programs.into(),
         certificate_not_after_ms: row.validity.map_or(0, |(_, end)| end.millis()),
-        caa_record: if row.caa_record.is_empty() {
-            String::new()
-        } else {
-            format!("{}. CAA {}", row.name, row.caa_record)
-        },
+        caa_record: caa_record.unwrap_or_default(),
         name: row.name,
         units,
     })

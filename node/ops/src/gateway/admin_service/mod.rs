@@ -21,9 +21,8 @@ impl rpc::admin::DoorService for Gateway {
         let open_request = convert::parse_open_request(request.into_inner())?;
         // Opening runs in its own task, because cancelling it halfway would leave the gateway without a certificate.
         let opening = work::spawn(async move { Box::pin(this.open_gateway(operator, open_request)).await });
-        let opened = opening
-            .await
-            .map_err(|_| localized_status(tonic::Code::Internal, Phrase("service-command-interrupted")))?;
+        let opened =
+            opening.await.map_err(|_| localized_status(Code::Internal, Phrase("service-command-interrupted")))?;
         let not_revoked = opened.map_err(to_status)?.unwrap_or_default();
         let gateway = Some(convert::gateway_to_wire(self)?);
         Ok(v1::OpenDoorResponse { door: gateway, not_revoked })

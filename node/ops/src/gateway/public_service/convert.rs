@@ -2,6 +2,7 @@
 
 use crate::gateway::{BrowserAdmissionVerdict, FailoverProblem, FailoverReadiness, Gateway};
 use plantao_messages::Lang;
+use plantao_node_clinic::grpc::convert::ApiResult;
 use plantao_node_clinic::pipeline::{Draft, Error};
 use plantao_node_rules::base::digest;
 use plantao_node_rules::command::Tag;
@@ -11,14 +12,11 @@ use plantao_node_rules::{ActorId, ClusterTime, Command, NodeId, layout, rows};
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-pub(super) fn parse_browser_id(bytes: &[u8]) -> Result<Tag, Error> {
+pub(super) fn parse_browser_id(bytes: &[u8]) -> ApiResult<Tag> {
     bytes.try_into().map(Tag).or(Err(Error::Invalid { field: "browser", why: Phrase("service-needs-32-bytes") }))
 }
 
-pub(super) fn gateway_config_for_web_app(
-    gateway: &Gateway,
-    known_revision: u64,
-) -> Result<v1::ReportPageResponse, Error> {
+pub(super) fn gateway_config_for_web_app(gateway: &Gateway, known_revision: u64) -> ApiResult<v1::ReportPageResponse> {
     let now_ms = gateway.requests().consensus().corrected_clock_time().millis();
     let Some(open) = gateway.open_state() else {
         // Just after a start, the row is not cached yet. Reporting "closed" would make the web app remove its service workers.
@@ -43,25 +41,21 @@ pub(super) fn gateway_config_for_web_app(
     Ok(v1::ReportPageResponse { revision, door: gateway, now_ms, door_mark: gateway_mark })
 }
 
-pub(super) fn check_browser_response(gateway: &Gateway, browser: &[u8]) -> Result<v1::CheckBrowserResponse, Error> {
+pub(super) fn check_browser_response(gateway: &Gateway, browser: &[u8]) -> ApiResult<v1::CheckBrowserResponse> {
     let own = gateway.requests().node();
     let known =
         gateway.browser_with_status(&parse_browser_id(browser)?)?.is_some_and(|(browser, _)| browser.node == own);
     let problem =
         gateway.failover_readiness()?.into_iter().find(|unit| unit.node == own.get()).and_then(|unit| unit.problem);
     // Problems of the unit's other browsers do not count against this browser.
-    Ok(v1::CheckBrowserResponse {
-        known,
-        lack: problem_name(
-            problem.filter(|problem| !matches!(problem, FailoverProblem::Device | FailoverProblem::Evidence)),
-        ),
-    })
+    let problem = problem.filter(|problem| !matches!(problem, FailoverProblem::Device | FailoverProblem::Evidence));
+    Ok(v1::CheckBrowserResponse { known, lack: problem_name(problem) })
 }
 
 pub(super) fn admission_to_wire(
     gateway: &Gateway,
     admission: BrowserAdmissionVerdict,
-) -> Result<v1::AdmitBrowserResponse, Error> {
+) -> ApiResult<v1::AdmitBrowserResponse> {
     let only =
         |admission: v1::Admission| v1::AdmitBrowserResponse { admission: admission.into(), ..Default::default() };
     Ok(match admission {
@@ -86,7 +80,7 @@ pub(super) fn admission_to_wire(
     })
 }
 
-pub(super) fn list_browsers_response(gateway: &Gateway) -> Result<v1::ListBrowsersResponse, Error> {
+pub(super) fn list_browsers_response(gateway: &Gateway) -> ApiResult<v1::ListBrowsersResponse> {
     let unit = |unit: FailoverReadiness| v1::StaffedUnit { node_name: unit.name, lack: problem_name(unit.problem) };
     let browser = |(browser, standing): (Browser, BrowserStatus)| {
         Ok(v1::Browser {
@@ -116,34 +110,25 @@ pub(super) fn list_browsers_response(gateway: &Gateway) -> Result<v1::ListBrowse
     })
 }
 
-pub(super) fn judge_browsers_draft(request: &v1::JudgeBrowsersRequest) -> Result<Draft, Error> {
+pub(super) fn judge_browsers_draft(request: &v1::JudgeBrowsersRequest) -> ApiResult<Draft> {
     let browsers = request.browsers.iter().map(|bytes| parse_browser_id(bytes)).collect::<Result<_, _>>()?;
     Ok(Draft::Plain(Command::JudgeBrowsers(JudgeBrowsers { browsers, lifts_suspension: request.keep })))
 }
 
-pub(super) fn parse_device_evidence(request: v1::NoteDeviceRequest, person: ActorId) -> Result<NoteDevice, Error> {
-    let v1::NoteDeviceRequest { device, kind, browser, door_mark: gateway_mark, page_mark: web_app_mark, .. } = request;
+pub(super) fn parse_device_evidence(request: v1::NoteDeviceRequest, person: ActorId) -> ApiResult<NoteDevice> {
+    let v1::NoteDeviceRequest { device, kind, browser, door_mark, page_mark, .. } = request;
     let browser = (!browser.is_empty()).then(|| parse_browser_id(&browser)).transpose()?;
-    Ok(NoteDevice {
-        id: parse_browser_id(&device)?,
-        kind,
-        person,
-        evidence: browser.map(|browser| GatewayReachEvidence {
-            browser,
-            gateway_fingerprint: gateway_mark,
-            web_app_fingerprint: web_app_mark,
-        }),
-    })
+    let evidence =
+        |browser| GatewayReachEvidence { browser, gateway_fingerprint: door_mark, web_app_fingerprint: page_mark };
+    Ok(NoteDevice { id: parse_browser_id(&device)?, kind, person, evidence: browser.map(evidence) })
 }
 
-pub(super) fn excuse_device_draft(request: &v1::ExcuseDeviceRequest) -> Result<Draft, Error> {
-    Ok(Draft::Plain(Command::ExcuseDevice(ExcuseDevice {
-        id: parse_browser_id(&request.device)?,
-        is_excused: request.excused,
-    })))
+pub(super) fn excuse_device_draft(request: &v1::ExcuseDeviceRequest) -> ApiResult<Draft> {
+    let id = parse_browser_id(&request.device)?;
+    Ok(Draft::Plain(Command::ExcuseDevice(ExcuseDevice { id, is_excused: request.excused })))
 }
 
-fn node_name(gateway: &Gateway, node: NodeId) -> Result<String, Error> {
+fn node_name(gateway: &Gateway, node: NodeId) -> ApiResult<String> {
     Ok(rows::node(&**gateway.requests().state(), node)?.map(|row| row.description.name).unwrap_or_default())
 }
 

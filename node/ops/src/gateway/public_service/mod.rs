@@ -3,8 +3,11 @@
 mod convert;
 
 use crate::gateway::{AdmissionRequestReason, Gateway, WebAppReport};
+use crate::operator::authorize_role;
 use plantao_node_clinic::calls::Calls;
+use plantao_node_clinic::grpc::convert::outcome_to_wire;
 use plantao_node_clinic::grpc::credentials::parse_token;
+use plantao_node_clinic::grpc::submit_draft;
 use plantao_node_clinic::grpc::{caller_of, to_status};
 use plantao_node_clinic::people::convert::may_see_security_status;
 use plantao_node_clinic::pipeline::Error;
@@ -12,7 +15,7 @@ use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use plantao_proto::rpc::public::{Reply, call};
-use prost::Message as _;
+
 use std::net::UdpSocket;
 use tonic::Request;
 
@@ -35,8 +38,7 @@ impl rpc::public::DoorPageService for Gateway {
     async fn note_browser(&self, request: call::NoteBrowser) -> Reply<v1::NoteBrowserResponse> {
         check_is_own_web_app(&request)?;
         let message = request.into_inner();
-        let (person, _) =
-            parse_token(&message.token).and_then(|token| Calls::new(self.requests()).find_session(&token))?;
+        let (person, _) = Calls::new(self.requests()).find_session(&parse_token(&message.token)?)?;
         let browser = convert::parse_browser_id(&message.browser)?;
         Gateway::record_browser_sign_in(self, browser, message.kind, person.id).await?;
         Ok(v1::NoteBrowserResponse {})
@@ -45,8 +47,7 @@ impl rpc::public::DoorPageService for Gateway {
     async fn note_device(&self, request: call::NoteDevice) -> Reply<v1::NoteDeviceResponse> {
         check_is_own_web_app(&request)?;
         let message = request.into_inner();
-        let (person, _) =
-            parse_token(&message.token).and_then(|token| Calls::new(self.requests()).find_session(&token))?;
+        let (person, _) = Calls::new(self.requests()).find_session(&parse_token(&message.token)?)?;
         let excused =
             Gateway::record_failover_evidence(self, convert::parse_device_evidence(message, person.id)?).await?;
         Ok(v1::NoteDeviceResponse { excused })
@@ -81,34 +82,17 @@ impl rpc::public::DoorPageService for Gateway {
 
 impl rpc::public::BrowserService for Gateway {
     async fn list_browsers(&self, request: call::ListBrowsers) -> Reply<v1::ListBrowsersResponse> {
-        let actor = Calls::new(self.requests()).identify_caller(&caller_of(&request)?).await?;
-        if !may_see_security_status(self.requests().actor_in_role(&actor, may_see_security_status)?.role) {
-            return Err(to_status(Error::Denied));
-        }
+        authorize_role(self.requests(), &caller_of(&request)?, may_see_security_status).await?;
         Ok(convert::list_browsers_response(self)?)
     }
 
     async fn excuse_device(&self, request: call::ExcuseDevice) -> Reply<v1::ExcuseDeviceResponse> {
-        let request_caller = caller_of(&request)?;
-        let message = request.get_ref();
-        let requests = self.requests();
-        let header = plantao_node_clinic::grpc::convert::parse_header(message.header.as_ref(), requests.clock().now())?;
-        let draft = convert::excuse_device_draft(message)?;
-        let written = Calls::new(requests)
-            .write(&request_caller, header, "ExcuseDevice", &message.encode_to_vec(), draft)
-            .await?;
-        Ok(v1::ExcuseDeviceResponse { outcome: plantao_node_clinic::grpc::convert::outcome_to_wire(written) })
+        let written = submit_draft(self.requests(), &request, convert::excuse_device_draft).await?;
+        Ok(v1::ExcuseDeviceResponse { outcome: outcome_to_wire(written) })
     }
 
     async fn judge_browsers(&self, request: call::JudgeBrowsers) -> Reply<v1::JudgeBrowsersResponse> {
-        let request_caller = caller_of(&request)?;
-        let message = request.get_ref();
-        let requests = self.requests();
-        let header = plantao_node_clinic::grpc::convert::parse_header(message.header.as_ref(), requests.clock().now())?;
-        let draft = convert::judge_browsers_draft(message)?;
-        let written = Calls::new(requests)
-            .write(&request_caller, header, "JudgeBrowsers", &message.encode_to_vec(), draft)
-            .await?;
-        Ok(v1::JudgeBrowsersResponse { outcome: plantao_node_clinic::grpc::convert::outcome_to_wire(written) })
+        let written = submit_draft(self.requests(), &request, convert::judge_browsers_draft).await?;
+        Ok(v1::JudgeBrowsersResponse { outcome: outcome_to_wire(written) })
     }
 }

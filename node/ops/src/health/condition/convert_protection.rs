@@ -136,6 +136,7 @@ fn site_reports(
         let is_own =
             |one: &&Outage| one.node == node && (heard.is_unit || one.was_stopped || !one.is_explained_by(&units_off));
         let (own, known_to) = outage_history(outages.iter().filter(is_own), state, since, now);
+        let is_working_voter = heard.is_voter && state == State::Works;
         let mut holders = report.proof.iter().flat_map(|proof| &proof.holders);
         Ok(v1::ProtectionPlace {
             node_id: node.get(),
@@ -144,11 +145,7 @@ fn site_reports(
             state: state.into(),
             since_ms: since.map_or(0, ClusterTime::millis),
             leads,
-            can_take_over: has_successor
-                && !leads
-                && heard.is_voter
-                && state == State::Works
-                && !policy.is_drained(node, now),
+            can_take_over: has_successor && !leads && is_working_voter && !policy.is_drained(node, now),
             needed: state == State::Works && !topology.survives_loss_of(node.get()),
             outages: own,
             known_from_ms: rows::node(view, node)?.map_or(now, |row| row.joined_at).max(measured_since).millis(),
@@ -162,15 +159,12 @@ fn site_reports(
 }
 
 fn saving_state(saves: &v1::Claim, own: Availability) -> State {
+    let silent = [causes::MEMBER_SILENT.name, causes::CANNOT_RUN.name, causes::HUB_STOOD_IN.name];
     match saves.state() {
         v1::claim::State::Unspecified => State::Unspecified,
         v1::claim::State::Holds if own.is_confirmed => State::Works,
         v1::claim::State::Holds => State::CutOff,
-        _ if [causes::MEMBER_SILENT.name, causes::CANNOT_RUN.name, causes::HUB_STOOD_IN.name]
-            .contains(&saves.cause.as_str()) =>
-        {
-            State::Silent
-        }
+        _ if silent.contains(&saves.cause.as_str()) => State::Silent,
         _ if [causes::NO_MAJORITY.name, causes::PROVISIONAL.name].contains(&saves.cause.as_str()) => State::CutOff,
         v1::claim::State::Fails => State::Unfit,
     }
@@ -223,6 +217,7 @@ fn link_pairs_to_wire(known_links: &[Link]) -> Vec<v1::ProtectionLink> {
 }
 
 fn backup_copy_to_wire(one: &BackupCopy, all: &[BackupCopy]) -> v1::ProtectionBackup {
+    let tried_at = one.row.checks.and_then(|checks| checks.trial_restore_at);
     v1::ProtectionBackup {
         name: one.row.name().map_or_else(|| one.display_name(all), str::to_owned),
         bucket: one.kind() == Some(CopyKind::Bucket),
@@ -231,10 +226,7 @@ fn backup_copy_to_wire(one: &BackupCopy, all: &[BackupCopy]) -> v1::ProtectionBa
         due_ms: one.update_due_at_ms(),
         failed: one.row.failure.is_some(),
         plugged_in: one.is_plugged_in(),
-        tried_ms: one
-            .recent_trial_restore_age_ms()
-            .and(one.row.checks.and_then(|checks| checks.trial_restore_at))
-            .map_or(0, ClusterTime::millis),
+        tried_ms: one.recent_trial_restore_age_ms().and(tried_at).map_or(0, ClusterTime::millis),
         missing_chunks: one.row.content.missing_chunks,
     }
 }

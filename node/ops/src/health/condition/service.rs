@@ -1,18 +1,20 @@
 //! The public service that reports whether this node can work, and how well the data is protected.
 
 use crate::health::todo::{TodoList, TodoReader};
+use crate::operator::authorize_role;
 use crate::signals::links;
 use crate::signals::outages::OutageTracker;
 use crate::signals::web_apps::WebAppMonitor;
 use plantao_net::time::millis;
 use plantao_node_clinic::agenda::Agenda;
-use plantao_node_clinic::calls::Calls;
-use plantao_node_clinic::grpc::{caller_of, to_status};
+use plantao_node_clinic::grpc::caller_of;
+use plantao_node_clinic::grpc::convert::{gaps_to_wire, id_to_wire};
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::people::convert::may_see_security_status;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::pipeline::provisional::majority::MajorityStatus;
-use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::consensus::DiskFault;
+use plantao_node_rules::UnitId;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
 use plantao_proto::rpc;
@@ -43,10 +45,8 @@ impl rpc::public::ConditionService for ConditionServices {
         let after = request.get_ref().changes_after;
         let index = consensus.applied_progress().index;
         let follows = (1..index).contains(&after) && caller_of(&request)?.check_is_web_app().is_ok();
-        let mut outdated = follows
-            .then(|| Agenda::new(&self.requests).web_pages_to_reload(after, index))
-            .transpose()?
-            .unwrap_or_default();
+        let agenda = Agenda::new(&self.requests);
+        let mut outdated = if follows { agenda.web_pages_to_reload(after, index)? } else { Default::default() };
         outdated.hours.retain(|unit, _| outdated.units.insert(Some(*unit)));
         let changed_hours = outdated.hours.into_iter().map(|(unit, hours)| v1::ChangedHours {
             unit_id: unit.as_bytes().to_vec().into(),
@@ -63,14 +63,11 @@ impl rpc::public::ConditionService for ConditionServices {
                 links::cause_of_outage(consensus, self.todo.collector.components().claims.mail_check().has_internet());
         }
         let access = plantao_node_clinic::people::convert::sign_in_health_fields(self.requests.view())?;
+        let page_address = self.web_apps.as_ref().and_then(|web_apps| web_apps.own_address(self.node.node.get()));
+        let unit_to_wire = |unit: Option<UnitId>| unit.map(|id| id_to_wire(id.as_bytes())).unwrap_or_default();
         Ok(v1::GetConditionResponse {
-            router_is_outside: access.router_is_outside,
-            manager_waits: access.manager_waits,
-            staff_await_readmission: access.staff_await_readmission,
             // A node without the root key cannot read the names of units.
-            gaps: plantao_node_clinic::grpc::convert::gaps_to_wire(
-                OutboxRequests::new(&self.requests).gaps_of_cluster(None).unwrap_or_default(),
-            ),
+            gaps: gaps_to_wire(OutboxRequests::new(&self.requests).gaps_of_cluster(None).unwrap_or_default()),
             index,
             outbox,
             passed_on: is_forwarded,
@@ -82,17 +79,9 @@ impl rpc::public::ConditionService for ConditionServices {
             removed,
             date_unchecked: MajorityStatus::new(&self.requests).is_date_unchecked(),
             watches_pages: self.web_apps.is_some(),
-            page_address: self
-                .web_apps
-                .as_ref()
-                .and_then(|web_apps| web_apps.own_address(self.node.node.get()))
-                .unwrap_or_default(),
+            page_address: page_address.unwrap_or_default(),
             changed_hours: changed_hours.collect(),
-            changed_unit_ids: outdated
-                .units
-                .into_iter()
-                .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())
-                .collect(),
+            changed_unit_ids: outdated.units.into_iter().map(unit_to_wire).collect(),
             changed_charts: outdated.charts.into_iter().collect(),
             data_age_ms: u64::try_from(MajorityStatus::new(&self.requests).data_age_ms()).unwrap_or(0),
             node_id: self.node.node.get(),
@@ -108,6 +97,7 @@ impl rpc::public::ConditionService for ConditionServices {
             other_units: others
                 .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })
                 .collect(),
+            ..access
         })
     }
 
@@ -119,10 +109,7 @@ impl rpc::public::ConditionService for ConditionServices {
     }
 
     async fn get_protection(&self, request: call::GetProtection) -> Reply<v1::GetProtectionResponse> {
-        let actor = Calls::new(&self.requests).identify_caller(&caller_of(&request)?).await?;
-        if !may_see_security_status(self.requests.actor_in_role(&actor, may_see_security_status)?.role) {
-            return Err(to_status(Error::Denied));
-        }
+        authorize_role(&self.requests, &caller_of(&request)?, may_see_security_status).await?;
         let report = self.todo.report(TodoReader::Owner, self.todo.protection.last_30_days()).await?;
         Ok(super::convert_protection::protection_response(&self.todo, &report)?)
     }

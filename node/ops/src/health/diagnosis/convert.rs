@@ -2,6 +2,7 @@
 
 use super::events::StoredEvent;
 use super::observation::EventKind;
+use plantao_node_clinic::map_variants;
 use plantao_proto::admin::v1;
 
 pub(super) fn event_to_wire(stored: &StoredEvent) -> v1::Event {
@@ -29,24 +30,10 @@ pub(super) fn event_to_wire(stored: &StoredEvent) -> v1::Event {
 }
 
 fn event_kind_to_wire(kind: EventKind) -> v1::EventKind {
-    match kind {
-        EventKind::Started => v1::EventKind::Started,
-        EventKind::LeaderChanged => v1::EventKind::LeaderChanged,
-        EventKind::LeaderLost => v1::EventKind::LeaderLost,
-        EventKind::MemberJoined => v1::EventKind::MemberJoined,
-        EventKind::MemberLeft => v1::EventKind::MemberLeft,
-        EventKind::MemberRole => v1::EventKind::MemberRole,
-        EventKind::NodeSilent => v1::EventKind::NodeSilent,
-        EventKind::NodeBack => v1::EventKind::NodeBack,
-        EventKind::LinkCut => v1::EventKind::LinkCut,
-        EventKind::LinkRestored => v1::EventKind::LinkMended,
-        EventKind::WarningRaised => v1::EventKind::WarningRaised,
-        EventKind::WarningCleared => v1::EventKind::WarningCleared,
-        EventKind::CertificateReloaded => v1::EventKind::CertificateReloaded,
-        EventKind::Sealed => v1::EventKind::Sealed,
-        EventKind::Unsealed => v1::EventKind::Unsealed,
-        EventKind::CopiesBad => v1::EventKind::CopiesBad,
-    }
+    map_variants!(kind, EventKind => v1::EventKind {
+        Started, LeaderChanged, LeaderLost, MemberJoined, MemberLeft, MemberRole, NodeSilent, NodeBack, LinkCut,
+        LinkRestored as LinkMended, WarningRaised, WarningCleared, CertificateReloaded, Sealed, Unsealed, CopiesBad,
+    })
 }
 
 /// Converts a member's role to its protobuf value.

@@ -15,10 +15,8 @@ impl rpc::admin::TodoService for TodoList {
     async fn list_todo(&self, request: call::ListTodo) -> Reply<v1::ListTodoResponse> {
         let lang = if request.get_ref().portuguese { Lang::PtBr } else { Lang::En };
         let inventory = changes::runbook_inventory(&self.requests)?;
-        Ok(v1::ListTodoResponse {
-            inventory,
-            items: self.items(lang).await?.into_iter().map(|item| item.wire).collect(),
-        })
+        let items = self.items(lang).await?.into_iter().map(|item| item.wire).collect();
+        Ok(v1::ListTodoResponse { inventory, items })
     }
 
     async fn settle_todo(&self, request: call::SettleTodo) -> Reply<v1::SettleTodoResponse> {

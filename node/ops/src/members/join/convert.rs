@@ -7,7 +7,7 @@ use plantao_node_clinic::pipeline::{Requests, WriteResult};
 use plantao_node_raft::consensus::RaftStatus as Seen;
 use plantao_node_rules::cluster::{NODES_MAX, NodeDescription, NodeRow};
 use plantao_node_rules::command::{Sealed, Tag};
-use plantao_node_rules::ops::members::{NoteRootHanded, RedeemJoinToken};
+use plantao_node_rules::ops::members::RedeemJoinToken;
 use plantao_node_rules::{ClusterId, Command, NodeId, Outcome, Rejection, View, ViewFault, rows};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
@@ -114,11 +114,8 @@ pub(crate) fn redeem_token_command(request: &v1::JoinRequest) -> Result<Command,
         keyed: true,
         voter: true,
     };
-    Ok(Command::RedeemJoinToken(RedeemJoinToken {
-        token: token_digest(&request.token),
-        node,
-        level: Some(request.format_max),
-    }))
+    let token = token_digest(&request.token);
+    Ok(Command::RedeemJoinToken(RedeemJoinToken { token, node, level: Some(request.format_max) }))
 }
 
 /// Returns the node id that spending the token assigned.
@@ -128,14 +125,6 @@ pub fn assigned_node_id(written: &WriteResult) -> Result<NodeId, Status> {
         Outcome::Rejected(rejection) => Err(localized_status(Code::PermissionDenied, rejection_text(rejection))),
         _ => Err(Status::internal("the join has no number")),
     }
-}
-
-/// Returns the root key wrapped by the recovery key. Every node has this slot.
-///
-/// # Errors
-/// The rows cannot be read.
-pub(crate) fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault> {
-    rows::recovery_slot(view)
 }
 
 /// Builds the cluster's response to a new node, from the rows of all nodes.
@@ -149,7 +138,10 @@ pub(crate) fn join_response(
     let node_id = NodeId(node_id);
     let row = nodes.iter().find(|(id, _)| *id == node_id).map(|(_, row)| row);
     let row = row.ok_or_else(|| Status::unavailable("this node has not applied the join yet"))?;
-    let others = nodes.iter().filter(|(id, _)| *id != node_id);
+    let members = nodes.iter().filter(|(id, _)| *id != node_id).map(|(id, row)| v1::join_response::Seed {
+        node_id: id.get(),
+        peer_address: peer_address(seen, *id, &row.description),
+    });
     Ok(v1::JoinResponse {
         cluster_id: local_identity.cluster.as_bytes().to_vec().into(),
         cluster_name: local_identity.cluster_name.clone(),
@@ -157,12 +149,7 @@ pub(crate) fn join_response(
         node_id: node_id.get(),
         keyed: row.description.keyed,
         voter: row.description.voter,
-        members: others
-            .map(|(id, row)| v1::join_response::Seed {
-                node_id: id.get(),
-                peer_address: peer_address(seen, *id, &row.description),
-            })
-            .collect(),
+        members: members.collect(),
         recovery_slot: recovery_slot.filter(|_| row.description.keyed).unwrap_or_default().into_bytes().into(),
     })
 }
@@ -183,23 +170,14 @@ pub fn joined_identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdent
 /// Returns the root key of a rotation, if `node` may fetch it.
 pub(crate) fn rotated_root_key(requests: &Requests, node: u64, root_id: &[u8]) -> Result<bytes::Bytes, Status> {
     let root = key_id("root_id", root_id).map_err(|error| error_to_status(&error))?;
-    if !crate::keys::may_fetch_root_key(&**requests.state(), NodeId(node), root)
-        .map_err(|fault| error_to_status(&fault.into()))?
-    {
+    let may_fetch = crate::keys::may_fetch_root_key(&**requests.state(), NodeId(node), root);
+    if !may_fetch.map_err(|fault| error_to_status(&fault.into()))? {
         return Err(Status::permission_denied(
             "this unit does not need that root key, or has reported that it holds it",
         ));
     }
-    let key = requests
-        .keyring()
-        .export_root_key_by_id(root)
-        .map_err(|_| Status::unavailable("this node lacks that root key"))?;
-    Ok(key.to_vec().into())
-}
-
-/// Builds the command that records the handover of the root key to `node`.
-pub(crate) fn root_key_handover_command(node: u64) -> Command {
-    Command::NoteRootHanded(NoteRootHanded { node: NodeId(node) })
+    let key = requests.keyring().export_root_key_by_id(root);
+    Ok(key.map_err(|_| Status::unavailable("this node lacks that root key"))?.to_vec().into())
 }
 
 /// Whether the write changed anything. Only the first record of a root key's handover does.

@@ -9,6 +9,8 @@ use plantao_node_clinic::pipeline::{Consistency, Requests, propose_as_node};
 use plantao_node_raft::consensus::Forwarder;
 use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_raft::transport::peer_identity;
+use plantao_node_rules::ops::members::NoteRootHanded;
+use plantao_node_rules::{Command, NodeId, rows};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::peer::v1;
@@ -57,15 +59,9 @@ impl JoinServer {
         node: Arc<NodeIdentity>,
         invitations: JoinInvitations,
     ) -> Self {
-        Self {
-            authorizer,
-            requests,
-            forwarder,
-            node,
-            identity: invitations.host_identity(),
-            invitations,
-            call_back_permit: Arc::new(Semaphore::new(1)),
-        }
+        let identity = invitations.host_identity();
+        let call_back_permit = Arc::new(Semaphore::new(1));
+        Self { authorizer, requests, forwarder, node, identity, invitations, call_back_permit }
     }
 
     /// Spends the token, and assigns the node its id.
@@ -87,7 +83,7 @@ impl JoinServer {
     async fn join_response(&self, number: u64) -> Reply<v1::JoinResponse> {
         self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| error_to_status(&e))?;
         let nodes = self.requests.all_nodes().map_err(|e| error_to_status(&e))?;
-        let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| error_to_status(&fault.into()))?;
+        let slot = rows::recovery_slot(&**self.requests.state()).map_err(|fault| error_to_status(&fault.into()))?;
         convert::join_response(&self.node, number, &nodes, &self.requests.consensus().status(), slot)
     }
 
@@ -125,10 +121,8 @@ impl rpc::peer::JoinService for JoinServer {
         {
             return Err(localized_status(tonic::Code::FailedPrecondition, Phrase("service-token-unknown")));
         }
-        let _one = self
-            .call_back_permit
-            .try_acquire()
-            .map_err(|_| Status::unavailable("a connection test to another node is running"))?;
+        let permit = self.call_back_permit.try_acquire();
+        let _one = permit.map_err(|_| Status::unavailable("a connection test to another node is running"))?;
         Ok(call_back::call_new_node(&peer_address, &word, caller).await)
     }
 
@@ -153,10 +147,10 @@ impl rpc::peer::JoinService for JoinServer {
             convert::redeem_token_command(node)?;
         }
         let answer = self.invitations.submit_application(key.as_bytes(), request.into_inner())?;
-        let needs_recovery_key = answer.keyed && self.lacks_root_key();
+        let needs_paper = answer.keyed && self.lacks_root_key();
         let now_ms = self.requests.clock().now().millis();
         let format_level = self.requests.format_level().unwrap_or_default();
-        Ok(v1::ApplyResponse { needs_paper: needs_recovery_key, now_ms, format_level, has_tunnels: true, ..answer })
+        Ok(v1::ApplyResponse { needs_paper, now_ms, format_level, has_tunnels: true, ..answer })
     }
 
     async fn fetch_root_key(&self, request: call::FetchRootKey) -> Reply<v1::FetchRootKeyResponse> {
@@ -188,18 +182,15 @@ impl rpc::peer::JoinService for JoinServer {
             );
         }
         // Log the handover before sending the key. An unrecorded handover would be worse than having to type in the recovery key.
-        let command = convert::root_key_handover_command(caller);
+        let command = Command::NoteRootHanded(NoteRootHanded { node: NodeId(caller) });
         let written =
             propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| error_to_status(&e))?;
         if !convert::has_changed_state(&written) {
             return refused("this node has already received the root key, which is sent only once");
         }
         self.requests.reload_keys_if_rotated().map_err(|fault| error_to_status(&fault.into()))?;
-        let key = self
-            .requests
-            .keyring()
-            .export_root_key()
-            .map_err(|_| localized_status(tonic::Code::Unavailable, Phrase("store-key-sealed")))?;
+        let key = self.requests.keyring().export_root_key();
+        let key = key.map_err(|_| localized_status(tonic::Code::Unavailable, Phrase("store-key-sealed")))?;
         tracing::info!(node = caller, "the root key was handed over");
         Ok(v1::FetchRootKeyResponse { root_key: key.to_vec().into() })
     }
@@ -231,10 +222,9 @@ impl rpc::admin::InvitationService for JoinServer {
             self.redeem_token(v1::JoinRequest { token, ..node }).await?
         };
         let node_id = joined.node_id;
-        let needs_recovery_key = joined.keyed && self.lacks_root_key();
+        let needs_paper = joined.keyed && self.lacks_root_key();
         let now_ms = self.requests.clock().now().millis();
-        let answer =
-            v1::ApplyResponse { joined: Some(joined), needs_paper: needs_recovery_key, now_ms, ..Default::default() };
+        let answer = v1::ApplyResponse { joined: Some(joined), needs_paper, now_ms, ..Default::default() };
         Ok(admin::AcceptApplicantResponse { node_id, answer: answer.encode_to_vec().into() })
     }
 }

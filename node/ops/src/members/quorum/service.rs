@@ -49,11 +49,7 @@ impl rpc::admin::QuorumService for QuorumServices {
             RecoveryRequest { node: node_id, cluster: cluster_name, operator: actor.id, reason, is_dry_run: dry_run };
         let RecoveryPreview { incarnation, last_index, last_write_ms, voters } =
             self.recoverer.accept_recovery_request(wanted).await.map_err(|refusal| to_status(&refusal))?;
-        Ok(v1::RecoverQuorumResponse {
-            incarnation,
-            last_log_index: last_index,
-            last_write_ms,
-            voters: voters.into_iter().map(voter_to_wire).collect(),
-        })
+        let voters = voters.into_iter().map(voter_to_wire).collect();
+        Ok(v1::RecoverQuorumResponse { incarnation, last_log_index: last_index, last_write_ms, voters })
     }
 }
