@@ -319,7 +319,6 @@ fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
     for method in &service.method {
         let input = format!("call::{}", method.name());
         let mut output = rust_path(method.output_type());
-
         if method.server_streaming() {
             let stream = format!("{}Stream", method.name());
             declared += &format!("type {stream}: Stream<Item = Result<{output}, Status>> + Send + 'static;\n");

@@ -20,11 +20,10 @@ impl rpc::public::BatchService for PublicServices {
             super::convert::parse_batch_write(write).map_err(|error| with_write_position(number, &to_status(error)))
         };
         let drafts = message.writes.iter().enumerate().map(draft).collect::<Result<Vec<_>, Status>>()?;
-        let answers = Batches::new(&self.requests)
-            .write_batch(&caller, header, &message.encode_to_vec(), grouping, &drafts)
-            .await;
+        let batches = Batches::new(&self.requests);
+        let answers = batches.write_batch(&caller, header, &message.encode_to_vec(), grouping, &drafts).await?;
         let mut outcomes = Vec::with_capacity(drafts.len());
-        for (written, draft) in answers?.into_iter().zip(&drafts) {
+        for (written, draft) in answers.into_iter().zip(&drafts) {
             let is_kept = match draft {
                 BatchDraft::Write(draft) if convert::is_unchanged(&written) => {
                     Drafts::new(&self.requests).has_same_content(written.index, draft).await

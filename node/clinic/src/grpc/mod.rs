@@ -111,7 +111,7 @@ impl PublicServices {
         &self,
         caller: &Caller,
         read: Option<&v1::ReadOptions>,
-    ) -> Result<(Requests, ReadContext), Status> {
+    ) -> Reply<(Requests, ReadContext)> {
         let requests = self.request_layer_for(caller, read);
         let consistency = convert::parse_consistency(read)?;
         let context = Calls::new(&requests).begin_read(caller, consistency).await?;

@@ -11,9 +11,9 @@ use crate::images::{
 };
 use crate::map_variants;
 use crate::pipeline;
-use crate::pipeline::{ImageContent, ReadPosition};
+use crate::pipeline::{ImageContent, Requests};
 use bytes::Bytes;
-use plantao_node_rules::NodeId;
+
 use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkHolders, CopyCounts, ImageStatus, MediaType, NewImage};
 use plantao_node_rules::command::Sealed;
 use plantao_node_rules::rows::{ImageCursor, ImageRow, UploadState};
@@ -142,18 +142,14 @@ fn waiting_upload_to_wire(view: UploadProgress) -> v1::ImageWaiting {
     v1::ImageWaiting { upload: Some(upload_to_wire(view)), retry_after_ms: 500, message: message.to_owned() }
 }
 
-pub(super) fn finished_response(
-    finished: FinishResult,
-    view: &dyn View,
-    node: NodeId,
-) -> ApiResult<v1::FinishUploadResponse> {
+pub(super) fn finished_response(finished: FinishResult, requests: &Requests) -> ApiResult<v1::FinishUploadResponse> {
     use v1::finish_upload_response::Result as Wire;
     let result = match finished {
         FinishResult::Committed { written, id, row, content, reading: position } => {
             Wire::Committed(v1::ImageCommitted {
-                as_of: position_to_wire(&position, node),
+                as_of: position_to_wire(&position, requests.node()),
                 outcome: outcome_to_wire(written),
-                image: Some(image_to_wire(id, &row, Some(&content), view)?),
+                image: Some(image_to_wire(id, &row, Some(&content), &**requests.state())?),
             })
         }
         FinishResult::Waiting(view) => Wire::Waiting(waiting_upload_to_wire(view)),
@@ -211,15 +207,9 @@ pub(crate) fn image_to_wire(
     })
 }
 
-pub(super) fn image_header(
-    id: ImageId,
-    reader: &ImageReader,
-    position: &ReadPosition,
-    view: &dyn View,
-    node: NodeId,
-) -> ApiResult<v1::ImageHeader> {
+pub(super) fn image_header(id: ImageId, reader: &ImageReader, view: &dyn View) -> ApiResult<v1::ImageHeader> {
     Ok(v1::ImageHeader {
-        as_of: position_to_wire(position, node),
+        as_of: None,
         image: Some(image_to_wire(id, &reader.row, Some(&reader.content), view)?),
         media_type: content_type_to_wire(reader.content_type),
         bytes: reader.bytes,
@@ -249,7 +239,7 @@ pub(crate) fn detailed_image_to_wire(
     id: ImageId,
     row: &ImageRow,
     content: Option<&ImageContent>,
-    requests: &pipeline::Requests,
+    requests: &Requests,
 ) -> ApiResult<v1::Image> {
     let replacement = SearchTokens::new(requests).replacement_of(id, row)?;
     Ok(v1::Image {

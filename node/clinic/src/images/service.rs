@@ -7,7 +7,7 @@ use crate::images::{ChunkSendPermit, Error, Images, NewUpload, UploadProgress};
 use crate::pipeline::{self, Caller, RequestHeader};
 use futures_util::{Stream, StreamExt};
 use plantao_node_base::work;
-use plantao_node_rules::{Actor, NodeId, UploadId};
+use plantao_node_rules::{Actor, UploadId};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::put_image_request::Part;
 use plantao_proto::rpc;
@@ -40,14 +40,10 @@ impl ImageServices {
         Ok((header, begin))
     }
 
-    fn node(&self) -> NodeId {
-        self.images.requests().node()
-    }
-
     async fn actor_of<T>(&self, request: &Request<T>) -> Reply<Actor> {
         let who = &caller_allowing_token(request)?;
         Calls::new(self.images.requests()).writing_program_actor(who).await?;
-        Calls::new(self.images.requests()).identify_caller(who).await.map_err(Status::from)
+        Ok(Calls::new(self.images.requests()).identify_caller(who).await?)
     }
 }
 
@@ -164,8 +160,8 @@ impl rpc::public::ImageService for ImageServices {
             }
         };
         let finished = match end {
-            ChunkStreamEnd::Finish(message) => self.commit_upload(actor, &message).await?,
-            ChunkStreamEnd::Unfinished(view) => convert::unfinished_response(view),
+            StreamEnd::Finish(message) => self.commit_upload(actor, &message).await?,
+            StreamEnd::Unfinished(view) => convert::unfinished_response(view),
         };
         Ok(v1::PutImageResponse { begun, finished: Some(finished) })
     }
@@ -174,8 +170,7 @@ impl rpc::public::ImageService for ImageServices {
         let (requests, (actor, as_of)) = self.common.begin_read_with_view(&request).await?;
         let id = common::image_id("image_id", &request.get_ref().image_id)?;
         let (row, content) = self.images.with_requests(requests.clone()).read_metadata(&actor, id).await?;
-        let state = requests.view();
-        let image = convert::image_to_wire(id, &row, Some(&content), state)?;
+        let image = convert::image_to_wire(id, &row, Some(&content), requests.view())?;
         Ok(v1::GetImageResponse { as_of, image: Some(image) })
     }
 
@@ -188,9 +183,8 @@ impl rpc::public::ImageService for ImageServices {
         let order = common::list_order(message.newest_first);
         let found = Files::new(&requests).list_images(&actor, patient, order, after, size).await?;
         let next_page_token = common::next_page_token_of(&found, size, convert::image_page_token);
-        let state = requests.view();
         let in_use = found.iter().filter(|(_, row)| row.withdrawal.is_none());
-        let images = in_use.map(|(id, row)| convert::image_to_wire(*id, row, None, state));
+        let images = in_use.map(|(id, row)| convert::image_to_wire(*id, row, None, requests.view()));
         let images = images.collect::<Result<_, _>>()?;
         Ok(v1::ListImagesResponse { as_of, images, next_page_token })
     }
@@ -210,8 +204,8 @@ impl rpc::public::ImageService for ImageServices {
             0 => self.images.with_requests(requests.clone()).read_image(&actor, id, variant, offset, length).await?,
             number => self.images.read_for_patient_copy(&actor, id, number, (offset, length)).await?,
         };
-        let state = requests.view();
-        let header = convert::image_header(id, &reader, &position, state, self.node())?;
+        let as_of = common::position_to_wire(&position, requests.node());
+        let header = v1::ImageHeader { as_of, ..convert::image_header(id, &reader, requests.view())? };
         let answer = |part| v1::ReadImageResponse { part: Some(part) };
         let first = futures_util::stream::iter([Ok(answer(Part::Header(header)))]);
         let rest = reader.into_stream().map(move |piece| piece.map(|data| answer(Part::Data(data))).map_err(to_status));
@@ -236,7 +230,7 @@ impl rpc::public::ImageService for ImageServices {
 type ImageParts = Streaming<v1::PutImageRequest>;
 
 /// How the stream of chunks in one call ended.
-enum ChunkStreamEnd {
+enum StreamEnd {
     /// The sender ended the stream with a `Finish` message.
     Finish(v1::FinishUploadRequest),
     /// The stream ended without a `Finish` message, or before all chunks had arrived.
@@ -244,11 +238,7 @@ enum ChunkStreamEnd {
 }
 
 /// Stores the incoming chunks, up to the `Finish` message.
-async fn store_chunks(
-    stream: &mut ImageParts,
-    upload: UploadId,
-    mut receiver: ChunkSendPermit,
-) -> Reply<ChunkStreamEnd> {
+async fn store_chunks(stream: &mut ImageParts, upload: UploadId, mut receiver: ChunkSendPermit) -> Reply<StreamEnd> {
     while let Some(part) = next_message(stream, &mut receiver).await?.and_then(|message| message.part) {
         match part {
             Part::Chunk(chunk) => {
@@ -256,23 +246,23 @@ async fn store_chunks(
                     break;
                 }
             }
-            Part::Finish(message) => return Ok(ChunkStreamEnd::Finish(message)),
+            Part::Finish(message) => return Ok(StreamEnd::Finish(message)),
             Part::Begin(_) => return Err(out_of_order_error()),
         }
     }
-    Ok(ChunkStreamEnd::Unfinished(receiver.wait_until_durable().await?))
+    Ok(StreamEnd::Unfinished(receiver.wait_until_durable().await?))
 }
 
 /// Discards the incoming chunks up to the `Finish` message, because an earlier call has already delivered them all.
-async fn discard_chunks(stream: &mut ImageParts, view: UploadProgress) -> Reply<ChunkStreamEnd> {
+async fn discard_chunks(stream: &mut ImageParts, view: UploadProgress) -> Reply<StreamEnd> {
     while let Some(part) = stream.message().await?.and_then(|message| message.part) {
         match part {
             Part::Chunk(_) => {}
-            Part::Finish(message) => return Ok(ChunkStreamEnd::Finish(message)),
+            Part::Finish(message) => return Ok(StreamEnd::Finish(message)),
             Part::Begin(_) => return Err(out_of_order_error()),
         }
     }
-    Ok(ChunkStreamEnd::Unfinished(view))
+    Ok(StreamEnd::Unfinished(view))
 }
 
 fn out_of_order_error() -> Status {
@@ -289,7 +279,6 @@ impl ImageServices {
         let bytes = message.bytes;
         let finishing = work::spawn(async move { images.finish_upload(actor, upload, sha256, bytes).await });
         let finished = finishing.await.map_err(|_| pipeline::Error::Unknown)??;
-        let state = &**self.images.requests().state();
-        convert::finished_response(finished, state, self.node()).map_err(Status::from)
+        Ok(convert::finished_response(finished, self.images.requests())?)
     }
 }

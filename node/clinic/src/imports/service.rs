@@ -84,9 +84,8 @@ impl rpc::public::ImportService for PublicServices {
         let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
         let (size, token) = convert::parse_page(message.page.as_ref())?;
         let category = convert_held::requested_held_item_kind(message);
-        let listed =
-            Imports::new(&requests).list_held_items(&actor, category, message.source.as_deref(), &token, size).await;
-        let (items, next) = listed?;
+        let source = message.source.as_deref();
+        let (items, next) = Imports::new(&requests).list_held_items(&actor, category, source, &token, size).await?;
         let items = items.into_iter().map(records::convert::held_item_to_wire).collect();
         Ok(v1::ListHeldResponse { as_of, items, next_page_token: next.into() })
     }
@@ -104,10 +103,9 @@ impl rpc::public::ImportService for PublicServices {
         let header = header_of(&self.requests, message)?;
         let (note, notes) = convert_held::parse_source_note(message)?;
         let request_bytes = prost::Message::encode_to_vec(message);
-        let written =
-            Box::pin(Imports::new(&self.requests).update_import_source(&who, header, &request_bytes, note, notes))
-                .await;
-        Ok(v1::NoteSourceResponse { outcome: convert::outcome_to_wire(written?) })
+        let imports = Imports::new(&self.requests);
+        let written = Box::pin(imports.update_import_source(&who, header, &request_bytes, note, notes)).await?;
+        Ok(v1::NoteSourceResponse { outcome: convert::outcome_to_wire(written) })
     }
 }
 

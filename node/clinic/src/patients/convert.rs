@@ -113,10 +113,8 @@ fn parse_typed_search(text: &str) -> ApiResult<PatientSearch> {
         return check_single_line_text("by.text", text.trim(), 3, NAME_CHARS_MAX).map(PatientSearch::Email);
     }
     if let Some((word, birth_date)) = text.split_whitespace().find_map(|word| Some((word, parse_typed_date(word)?))) {
-        return Ok(PatientSearch::Typed {
-            words: check_single_line_text("by.name", &text.replacen(word, "", 1), 0, NAME_CHARS_MAX)?,
-            birth_date,
-        });
+        let words = check_single_line_text("by.name", &text.replacen(word, "", 1), 0, NAME_CHARS_MAX)?;
+        return Ok(PatientSearch::Typed { words, birth_date });
     }
     if without_carrier_code(text).contains(char::is_alphabetic) {
         return Ok(PatientSearch::Typed { words: parse_name_words(text)?, birth_date: String::new() });

@@ -31,13 +31,11 @@ impl rpc::public::PatientService for PublicServices {
         }
         let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
         let search = convert::parse_search(request.get_ref().by.as_ref())?;
+        let registry = PatientRegistry::new(&requests);
         let found = match request.get_ref().by {
-            Some(v1::find_patients_request::By::Typing(_)) => {
-                PatientRegistry::new(&requests).suggest_patients(&actor, &search).await
-            }
-            _ => PatientRegistry::new(&requests).find_patients(&actor, &search).await,
+            Some(v1::find_patients_request::By::Typing(_)) => registry.suggest_patients(&actor, &search).await?,
+            _ => registry.find_patients(&actor, &search).await?,
         };
-        let found = found?;
         let (more, approximate) = (found.has_more, found.is_approximate);
         let patients = found.patients.into_iter().map(|open| convert::patient_to_wire(&requests, open)).collect();
         Ok(v1::FindPatientsResponse { as_of, patients, more, approximate })

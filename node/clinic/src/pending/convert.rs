@@ -24,7 +24,7 @@ use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::clinic::provisional::{PendingItemTopic, Resolve};
 use plantao_node_rules::rows::{DeliveryState, PendingRow};
 use plantao_node_rules::{Actor, ClusterTime, ImageId, Outcome, RequestId, Sealed, rows};
-use plantao_proto::public::v1::{self, PendingAction, PendingTopic, ResultState};
+use plantao_proto::public::v1::{self, PendingAction, PendingTopic, ResultState, SilentUnit};
 use plantao_text::Phrase;
 
 const _: () = assert!(plantao_proto::provisional::VERSION_MIN == plantao_node_rules::clinic::provisional::VERSION_MIN);
@@ -58,16 +58,12 @@ pub fn outbox_condition(requests: &Requests) -> ApiResult<Option<v1::OutboxCondi
     Ok((report.state.can_accept() || report.oldest.is_some()).then_some(condition))
 }
 
-pub(crate) async fn silent_units_to_wire(
-    requests: &Requests,
-    actor: &Actor,
-    slot: &Slot,
-) -> ApiResult<Vec<v1::SilentUnit>> {
+pub(crate) async fn silent_units(requests: &Requests, actor: &Actor, slot: &Slot) -> ApiResult<Vec<SilentUnit>> {
     requests.authorize_read(actor, Module::Agenda, Some(slot.unit), Object::Many, None).await?;
     let now = requests.consensus().corrected_clock_time();
     let units = OutboxRequests::new(requests).silent_units(slot)?.into_iter().map(|(unit, lasting)| {
         let since_ms = subtract_duration(now, lasting).millis();
-        Ok(v1::SilentUnit { unit_id: id_to_wire(unit.as_bytes()), name: requests.unit_name(unit)?, since_ms })
+        Ok(SilentUnit { unit_id: id_to_wire(unit.as_bytes()), name: requests.unit_name(unit)?, since_ms })
     });
     units.collect()
 }

@@ -28,9 +28,8 @@ impl rpc::public::OutboxService for OutboxServices {
     async fn get_results(&self, request: call::GetResults) -> Reply<v1::GetResultsResponse> {
         let ids = convert::parse_request_ids(&request.get_ref().request_ids)?;
         let (requests, (_, as_of)) = self.common.begin_read_with_view(&request).await?;
-        let results = ids
-            .into_iter()
-            .map(|id| Ok(convert::result_to_wire(id, OutboxRequests::new(&requests).request_state(id)?)));
+        let outbox = OutboxRequests::new(&requests);
+        let results = ids.into_iter().map(|id| Ok(convert::result_to_wire(id, outbox.request_state(id)?)));
         let results = results.collect::<common::ApiResult<_>>()?;
         Ok(v1::GetResultsResponse { as_of, results })
     }
@@ -57,7 +56,7 @@ impl rpc::public::OutboxService for OutboxServices {
         let slot = agenda::convert::parse_slot(request.get_ref().slot.as_ref())?;
         let who = caller_of(&request)?;
         let actor = Calls::new(requests).identify_caller(&who).await?;
-        let units = convert::silent_units_to_wire(&requests.with_view_for(&who), &actor, &slot).await?;
+        let units = convert::silent_units(&requests.with_view_for(&who), &actor, &slot).await?;
         Ok(v1::FindSilentUnitsResponse { units })
     }
 

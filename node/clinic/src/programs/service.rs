@@ -3,8 +3,7 @@
 use super::{Programs, convert_selections};
 use crate::calls::Calls;
 use crate::grpc::credentials::parse_token;
-use crate::grpc::submit_draft;
-use crate::grpc::{PublicServices, caller_allowing_token, caller_of, convert};
+use crate::grpc::{PublicServices, caller_allowing_token, caller_of, convert, submit_draft};
 use crate::pipeline::{Caller, Consistency, Error};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;

@@ -15,6 +15,7 @@ use crate::pipeline::profiles::AuthorNames;
 use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::{ClusterTime, RestoreId};
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::{ApplyRestoreResponse, AsOf, PlanRestoreResponse};
 use plantao_proto::rpc::public::Reply;
 use plantao_text::Phrase;
 
@@ -89,7 +90,7 @@ pub(super) fn parse_undo_request(request: &v1::ApplyRestoreRequest) -> ApiResult
 }
 
 pub(super) fn history_to_wire(
-    as_of: Option<v1::AsOf>,
+    as_of: Option<AsOf>,
     history: BookingHistory,
     authors: &AuthorNames,
     author_names: &AuthorNames,
@@ -117,7 +118,7 @@ pub(super) fn history_to_wire(
     }
 }
 
-pub(super) fn unit_changes_to_wire(as_of: Option<v1::AsOf>, found: UnitChanges) -> v1::ListUnitChangesResponse {
+pub(super) fn unit_changes_to_wire(as_of: Option<AsOf>, found: UnitChanges) -> v1::ListUnitChangesResponse {
     let changes = found.changes.into_iter().map(|one| v1::UnitChange {
         last: Some(audit::convert::change_to_wire(&one.entry)),
         author_name: one.author,
@@ -130,35 +131,35 @@ pub(super) fn unit_changes_to_wire(as_of: Option<v1::AsOf>, found: UnitChanges) 
 pub(super) fn plan_responses(
     plan: &UndoPlan,
     names: &PlanNames,
-    as_of: Option<v1::AsOf>,
-) -> Vec<Reply<v1::PlanRestoreResponse>> {
+    as_of: Option<AsOf>,
+) -> Vec<Reply<PlanRestoreResponse>> {
     use v1::plan_restore_response::Part;
     let items = plan.items.iter().map(|one| Part::Item(item_to_wire(one, names)));
     let parts = items.chain([Part::Summary(summary_to_wire(plan, as_of))]);
-    parts.map(|part| Ok(v1::PlanRestoreResponse { part: Some(part) })).collect()
+    parts.map(|part| Ok(PlanRestoreResponse { part: Some(part) })).collect()
 }
 
 /// Like [`plan_responses`], for the items that are left after a restore was applied.
 pub(super) fn remaining_item_responses(
     plan: &UndoPlan,
     names: &PlanNames,
-    as_of: Option<v1::AsOf>,
-) -> Vec<Reply<v1::ApplyRestoreResponse>> {
+    as_of: Option<AsOf>,
+) -> Vec<Reply<ApplyRestoreResponse>> {
     use v1::apply_restore_response::Part;
     let items = plan.items.iter().map(|one| Part::Left(item_to_wire(one, names)));
     let parts = items.chain([Part::Summary(summary_to_wire(plan, as_of))]);
-    parts.map(|part| Ok(v1::ApplyRestoreResponse { part: Some(part) })).collect()
+    parts.map(|part| Ok(ApplyRestoreResponse { part: Some(part) })).collect()
 }
 
-pub(super) fn applied_response(restored: &RestoredObjects) -> v1::ApplyRestoreResponse {
+pub(super) fn applied_response(restored: &RestoredObjects) -> ApplyRestoreResponse {
     let done = v1::apply_restore_response::Done {
         module: audit::convert::module_to_wire(restored.module),
         ids: restored.ids.iter().map(id_to_wire).collect(),
     };
-    v1::ApplyRestoreResponse { part: Some(v1::apply_restore_response::Part::Done(done)) }
+    ApplyRestoreResponse { part: Some(v1::apply_restore_response::Part::Done(done)) }
 }
 
-fn summary_to_wire(plan: &UndoPlan, as_of: Option<v1::AsOf>) -> v1::RestoreSummary {
+fn summary_to_wire(plan: &UndoPlan, as_of: Option<AsOf>) -> v1::RestoreSummary {
     let [returns, cancels, left] = plan.step_counts();
     let denied = plan.denied.iter().map(|(module, denied)| v1::restore_summary::Denied {
         module: audit::convert::module_to_wire(*module),

@@ -102,8 +102,6 @@ impl rpc::public::HistoryService for PublicServices {
 }
 
 fn plan_names(requests: &Requests, patients: PatientNames, plan: &UndoPlan) -> Result<convert::PlanNames, Error> {
-    Ok(convert::PlanNames {
-        patients,
-        authors: Profiles::new(requests).author_logins(plan.items.iter().map(|item| item.changed_by))?,
-    })
+    let authors = Profiles::new(requests).author_logins(plan.items.iter().map(|item| item.changed_by))?;
+    Ok(convert::PlanNames { patients, authors })
 }

@@ -6,7 +6,7 @@ use super::drill::{DRILLS_READ_MAX, LatestDrillResults, module_name};
 use crate::backup::copies::BackupCopy;
 use bytes::Bytes;
 use plantao_net::time::millis;
-use plantao_node_clinic::grpc::convert::invalid;
+use plantao_node_clinic::grpc::convert::{ApiResult, invalid};
 use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingChunksCursor};
 use plantao_node_clinic::map_variants;
 use plantao_node_clinic::pipeline::{Error, Requests};
@@ -36,7 +36,7 @@ pub(super) fn archive_status(
     node: &NodeIdentity,
     archiver: &Archiver,
     images: &ImagesReport,
-) -> Result<v1::GetArchiveResponse, Error> {
+) -> ApiResult<v1::GetArchiveResponse> {
     let status = archiver.status();
     let now = requests.consensus().cluster_time();
     let applied_index = requests.consensus().applied_progress().index;
@@ -67,7 +67,7 @@ pub(super) fn archive_status(
     })
 }
 
-fn recovery_keys(requests: &Requests) -> Result<Vec<v1::Paper>, Error> {
+fn recovery_keys(requests: &Requests) -> ApiResult<Vec<v1::Paper>> {
     let view = &**requests.state();
     let mut recovery_keys = Vec::new();
     for number in 1..=rows::cluster(view)?.map_or(0, |row| row.epoch) {
@@ -124,7 +124,7 @@ const fn copy_kind_to_wire(kind: CopyKind) -> v1::CopyKind {
     }
 }
 
-pub(super) fn list_image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::ListImageChunksResponse, Error> {
+pub(super) fn list_image_chunks(requests: &Requests, token: &[u8]) -> ApiResult<v1::ListImageChunksResponse> {
     let after = if token.is_empty() { None } else { Some(UploadId::from_bytes(parse_id("page_token", token)?)) };
     let mut page = v1::ListImageChunksResponse::default();
     for (upload, row) in rows::uploads(requests.state(), after, PAGE_IMAGES_MAX)? {
@@ -147,22 +147,22 @@ pub(super) fn list_image_chunks(requests: &Requests, token: &[u8]) -> Result<v1:
 
 pub(super) const END_IMAGE_WAIT: Command = Command::EndImageWait(plantao_node_rules::ops::backup::EndImageWait);
 
-pub(super) fn parse_chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
+pub(super) fn parse_chunk_id(bytes: &[u8]) -> ApiResult<ChunkId> {
     bytes.try_into().map(ChunkId::from_bytes).or_else(|_| invalid("id", Phrase("service-must-32-bytes")))
 }
 
 /// Builds the command that gives up the requested chunks that no node can supply. Returns `None` if all can be supplied.
 pub(super) async fn give_up_chunks_command(
-    archive_sender: &ArchiveSender,
+    sender: &ArchiveSender,
     request: &v1::GiveUpChunksRequest,
-) -> Result<Option<Command>, Error> {
+) -> ApiResult<Option<Command>> {
     if request.ids.len() > LOST_CHUNKS_MAX {
         return invalid("ids", Phrase("service-must-at-most-256"));
     }
     let mut lost = Vec::new();
     for id in &request.ids {
         let id = parse_chunk_id(id)?;
-        if archive_sender.read_local_chunk(id).await.is_none() && archive_sender.fetch_peer_chunk(id).await.is_none() {
+        if sender.read_local_chunk(id).await.is_none() && sender.fetch_peer_chunk(id).await.is_none() {
             lost.push(id);
         }
     }
@@ -170,7 +170,7 @@ pub(super) async fn give_up_chunks_command(
 }
 
 /// Parses a page token, which is empty, or one letter with an optional upload id.
-pub(super) fn parse_page_token(token: &[u8]) -> Result<MissingChunksCursor, Error> {
+pub(super) fn parse_page_token(token: &[u8]) -> ApiResult<MissingChunksCursor> {
     let after =
         |rest: &[u8]| (!rest.is_empty()).then(|| parse_id("page_token", rest).map(UploadId::from_bytes)).transpose();
     match token {
@@ -197,7 +197,7 @@ pub(super) fn missing_chunks_to_wire(from: MissingChunksCursor, page: MissingChu
     }
 }
 
-pub(super) fn note_copy_command(request: v1::NoteCopyRequest, actor: &Actor) -> Result<Command, Error> {
+pub(super) fn note_copy_command(request: v1::NoteCopyRequest, actor: &Actor) -> ApiResult<Command> {
     let copy = request.copy.unwrap_or_default();
     let is_unattended = actor.role == Role::Node;
     let kinds = [CopyKind::Disk, CopyKind::Folder, CopyKind::Share, CopyKind::Bucket];
@@ -230,7 +230,7 @@ pub(super) fn copy_event_commands(
     requests: &Requests,
     request: &v1::NoteCopyEventRequest,
     actor: &Actor,
-) -> Result<Vec<Command>, Error> {
+) -> ApiResult<Vec<Command>> {
     let is_unattended = actor.role == Role::Node;
     let (oldest_read_age_ms, has_repaired) = (request.oldest_read_age_ms, request.repaired);
     let checked = |trial| vec![CopyEvent::Checked(CopyCheck { oldest_read_age_ms, trial, has_repaired })];
@@ -254,7 +254,7 @@ pub(super) fn copy_event_commands(
     Ok(events.into_iter().map(|event| Command::ReportCopy(ReportCopy { copy, event, is_unattended })).collect())
 }
 
-fn parse_id(field: &'static str, bytes: &[u8]) -> Result<[u8; 16], Error> {
+fn parse_id(field: &'static str, bytes: &[u8]) -> ApiResult<[u8; 16]> {
     bytes.try_into().map_err(|_| Error::Invalid { field, why: Phrase("service-must-16-bytes") })
 }
 
@@ -264,12 +264,12 @@ const fn scenario_to_wire(scenario: DrillScenario) -> v1::DrillScenario {
     })
 }
 
-pub(super) fn parse_scenario(wire: v1::DrillScenario) -> Result<DrillScenario, Error> {
+pub(super) fn parse_scenario(wire: v1::DrillScenario) -> ApiResult<DrillScenario> {
     let found = DrillScenario::ALL.into_iter().find(|one| scenario_to_wire(*one) == wire);
     found.ok_or(Error::Invalid { field: "scenario", why: Phrase("request-missing") })
 }
 
-pub(super) fn list_drills(requests: &Requests) -> Result<v1::ListDrillsResponse, Error> {
+pub(super) fn list_drills(requests: &Requests) -> ApiResult<v1::ListDrillsResponse> {
     let drills = rows::drills(requests.state(), DRILLS_READ_MAX)?;
     let now = requests.consensus().cluster_time();
     let nodes = requests.all_nodes()?;

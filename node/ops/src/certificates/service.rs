@@ -4,11 +4,10 @@
 
 use super::{convert, web_app_service};
 use crate::certificates::leases::LOAD_INTERVAL;
-use crate::operator::operator_of;
-use crate::operator::propose_for_operator;
+use crate::operator::{operator_of, propose_for_operator};
 use plantao_net::identity::ClientRole;
 use plantao_net::pki::KeyWithCsr;
-use plantao_net::transport::CertificateId;
+use plantao_net::transport::{CertificateId, Fingerprint};
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::{InstallError, TlsReloader, peer_identity};
@@ -17,6 +16,7 @@ use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
 use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
+use plantao_proto::rpc::public;
 use plantao_text::error_chain_text;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -108,9 +108,7 @@ impl rpc::admin::CertificateService for CertificateServices {
             not_after_ms: ms(leaf.not_after),
             renewal_due_ms: ms(leaf.renewal_due()),
             root: credentials.issuing_root().map(|root| root.as_bytes().to_vec()).unwrap_or_default().into(),
-            trusted_roots: trusted
-                .map(|root| plantao_net::transport::Fingerprint::of_der(root).as_bytes().to_vec().into())
-                .collect(),
+            trusted_roots: trusted.map(|root| Fingerprint::of_der(root).as_bytes().to_vec().into()).collect(),
             revocation_number: list.crl_number(),
             revoked_count: u32::try_from(list.len()).unwrap_or(u32::MAX),
             revocation_next_update_ms: ms(list.next_update()),
@@ -189,8 +187,8 @@ impl rpc::admin::CertificateService for CertificateServices {
     }
 }
 
-impl rpc::public::PageService for CertificateServices {
-    async fn follow_root(&self, request: Request<FollowRootRequest>) -> rpc::public::Reply<FollowRootResponse> {
+impl public::PageService for CertificateServices {
+    async fn follow_root(&self, request: Request<FollowRootRequest>) -> public::Reply<FollowRootResponse> {
         let leaf = Arc::clone(&peer_identity(&request)?.leaf);
         if leaf.identity.role() != Some(ClientRole::Web) {
             return Err(status_of(&Error::Denied));

@@ -60,12 +60,12 @@ impl rpc::admin::MembersService for MembersServices {
         let (command, forecast) =
             self.members.prepare_change(order).await.map_err(|refusal| convert::to_status(&refusal))?;
         let spare = self.components.claims.site_failures_tolerated_with(&forecast.verdict.voters)?;
-        let (mut version, mut changed) = (forecast.version, false);
+        let mut response = convert::forecast_to_wire(&forecast, spare);
         if !is_dry_run {
             let written = self.requests.propose_once(actor, command).await?;
-            (version, changed) = convert::layout_version_and_changed(&written)?;
+            (response.layout_version, response.changed) = convert::layout_version_and_changed(&written)?;
         }
-        Ok(convert::forecast_to_wire(&forecast, spare, version, changed))
+        Ok(response)
     }
 
     async fn plan_replacement(&self, request: call::PlanReplacement) -> Reply<v1::PlanReplacementResponse> {

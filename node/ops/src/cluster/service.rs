@@ -83,6 +83,7 @@ impl rpc::admin::ClusterService for AdminServices {
         let lead = self.requests.leadership_policy()?;
         let lead = policy_to_wire(&lead, consensus.cluster_time(), consensus.elections_enabled());
         let images = self.findings.parts.chunk_maintenance.cluster_report().await?;
+        let certificate_not_after_ms = self.components.certificate.borrow().not_after.saturating_mul(1000);
         Ok(v1::GetStatusResponse {
             cluster_id: self.components.node.cluster.as_bytes().to_vec().into(),
             cluster_name: self.components.node.cluster_name.clone(),
@@ -101,7 +102,7 @@ impl rpc::admin::ClusterService for AdminServices {
             members: members.collect(),
             version: env!("CARGO_PKG_VERSION").to_string(),
             now_ms,
-            certificate_not_after_ms: self.components.certificate.borrow().not_after.saturating_mul(1000),
+            certificate_not_after_ms,
             engine: self.components.engine.to_string(),
             uptime_ms: millis(self.components.started_at.elapsed()),
             leader_contact_ms: contact.map_or(u64::MAX, millis),

@@ -12,7 +12,7 @@ use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use plantao_proto::rpc::public::{Reply, call};
 use plantao_proto::rpc::{ReadRequest, WriteRequest};
-use tonic::{Request, Response};
+use tonic::Request;
 
 #[derive(Clone)]
 pub struct ComputerServices {
@@ -63,31 +63,22 @@ impl rpc::public::ComputerService for ComputerServices {
         Ok(v1::RenewAccountResponse { outcome: self.write(&request, |_| draft).await? })
     }
 
-    async fn list_computers(
-        &self,
-        request: Request<v1::ListComputersRequest>,
-    ) -> Reply<Response<v1::ListComputersResponse>> {
+    async fn list_computers(&self, request: call::ListComputers) -> Reply<v1::ListComputersResponse> {
         let asked = self.begin_read(&request).await?;
         let list = wire::list_computers(&self.requests, &self.chunk_maintenance, asked).await?;
-        Ok(Response::new(v1::ListComputersResponse { trial: self.skips_handover_approval(), ..list }))
+        Ok(v1::ListComputersResponse { trial: self.skips_handover_approval(), ..list })
     }
 
-    async fn list_snapshots(
-        &self,
-        request: Request<v1::ListSnapshotsRequest>,
-    ) -> Reply<Response<v1::ListSnapshotsResponse>> {
+    async fn list_snapshots(&self, request: call::ListSnapshots) -> Reply<v1::ListSnapshotsResponse> {
         let asked = self.begin_read(&request).await?;
-        Ok(Response::new(wire::last_snapshots(&self.requests, asked, request.get_ref()).await?))
+        Ok(wire::last_snapshots(&self.requests, asked, request.get_ref()).await?)
     }
 
-    async fn collect_secrets(
-        &self,
-        request: Request<v1::CollectSecretsRequest>,
-    ) -> Reply<Response<v1::CollectSecretsResponse>> {
+    async fn collect_secrets(&self, request: call::CollectSecrets) -> Reply<v1::CollectSecretsResponse> {
         let message = request.get_ref();
         let draft = wire::collect_secrets_draft(message, self.skips_handover_approval());
         let written = submit_draft(&self.requests, &request, |_| draft).await?;
         let secrets = wire::released_secrets(&self.requests, &message.name, &written).await?;
-        Ok(Response::new(v1::CollectSecretsResponse { outcome: convert::outcome_to_wire(written), secrets }))
+        Ok(v1::CollectSecretsResponse { outcome: convert::outcome_to_wire(written), secrets })
     }
 }

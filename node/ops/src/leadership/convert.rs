@@ -16,6 +16,7 @@ use plantao_node_rules::rows::AuditPosition;
 use plantao_node_rules::{ClusterTime, NodeId, View, rows};
 use plantao_node_store::storage::state::StateStore;
 use plantao_proto::admin::v1;
+use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use plantao_text::Phrase;
 
 type Nodes = [(NodeId, NodeRow)];
@@ -35,7 +36,7 @@ pub(crate) fn parse_handover(request: &v1::TransferLeadershipRequest) -> ApiResu
 }
 
 /// Lists the changes of leader since `since_ms`, newest first.
-pub(super) fn leader_change_history(
+pub(super) fn list_changes(
     state: &dyn StateStore,
     nodes: &Nodes,
     limit: u32,
@@ -48,7 +49,7 @@ pub(super) fn leader_change_history(
 }
 
 /// Lists the quorum recoveries since `since_ms`, newest first.
-pub(super) fn list_quorum_recoveries(
+pub(super) fn list_recoveries(
     state: &dyn StateStore,
     nodes: &Nodes,
     since_ms: i64,
@@ -121,11 +122,7 @@ pub(super) fn check_reason(reason: &str) -> ApiResult<()> {
 }
 
 /// Parses an operator's change of the leadership policy.
-pub(super) fn parse_policy_change(
-    change: Option<v1::set_lead_policy_request::Change>,
-    now: ClusterTime,
-) -> ApiResult<PolicyChange> {
-    use v1::set_lead_policy_request::Change;
+pub(super) fn parse_policy_change(change: Option<Change>, now: ClusterTime) -> ApiResult<PolicyChange> {
     let node = |field, id: u64| if id == 0 { Err(missing_field(field)) } else { Ok(NodeId(id)) };
     let time = |field, ms: i64| if ms == 0 { Err(missing_field(field)) } else { parse_upcoming_time(field, ms, now) };
     let some = |id: u64| (id != 0).then_some(NodeId(id));
@@ -151,7 +148,7 @@ pub(super) fn parse_policy_change(
 /// Returns the node that the others must be able to do without before this change is accepted.
 pub(super) fn node_to_go_offline(request: &v1::SetLeadPolicyRequest) -> Option<u64> {
     match &request.change {
-        Some(v1::set_lead_policy_request::Change::NodeMaintenance(wanted)) if !wanted.force => Some(wanted.node_id),
+        Some(Change::NodeMaintenance(wanted)) if !wanted.force => Some(wanted.node_id),
         _ => None,
     }
 }

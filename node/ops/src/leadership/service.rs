@@ -71,8 +71,8 @@ impl rpc::admin::LeadService for LeadershipServices {
         // Read the applied index before the rows, so that the rows are at least as new as the index.
         let applied_index = state.meta().applied.map_or(0, |id| id.index);
         let nodes = self.requests.all_nodes()?;
-        let changes = convert::leader_change_history(&**state, &nodes, limit, request.since_ms)?;
-        let recoveries = convert::list_quorum_recoveries(&**state, &nodes, request.since_ms)?;
+        let changes = convert::list_changes(&**state, &nodes, limit, request.since_ms)?;
+        let recoveries = convert::list_recoveries(&**state, &nodes, request.since_ms)?;
         Ok(v1::GetHistoryResponse {
             node_id: self.requests.node().get(),
             applied_index,

@@ -4,6 +4,7 @@ use crate::erasure::{exposure_ended_at, node_left_at};
 use crate::lock::{LockSummary, ServerLocks, UnlockEventKind, UnlockedByThiefVerdict};
 use crate::operator::authorize_role;
 use plantao_node_clinic::grpc::caller_of;
+use plantao_node_clinic::grpc::convert::ApiResult;
 use plantao_node_clinic::people::convert::may_see_security_status;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
@@ -36,20 +37,20 @@ impl rpc::public::LockService for ServerLocks {
         if !blocks && !was_blocked && summary.as_ref().is_some_and(|summary| summary.is_code_only) {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-no-other-node-can-unlock")));
         }
-        Ok(v1::OrderLockResponse { computer: Some(server_lock_to_wire(self, unit, summary)?), is_logged })
+        Ok(v1::OrderLockResponse { computer: Some(lock_to_wire(self, unit, summary)?), is_logged })
     }
 }
 
-async fn list_server_locks(locks: &ServerLocks, stolen_ms: Option<i64>) -> Result<Vec<v1::ComputerLock>, Error> {
+async fn list_server_locks(locks: &ServerLocks, stolen_ms: Option<i64>) -> ApiResult<Vec<v1::ComputerLock>> {
     let nodes = locks.requests().all_nodes()?;
     let units = Vec::from_iter(nodes.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id));
     let locked = units.iter().copied().filter(|unit| !matches!(lock_state(locks, *unit), Ok(v1::LockState::NotLocked)));
     let locked = Vec::from_iter(locked);
     let mut summaries = locks.summarize_locks(&locked, stolen_ms).await?;
-    units.iter().map(|unit| server_lock_to_wire(locks, *unit, summaries.remove(unit))).collect()
+    units.iter().map(|unit| lock_to_wire(locks, *unit, summaries.remove(unit))).collect()
 }
 
-fn lock_state(locks: &ServerLocks, unit: NodeId) -> Result<v1::LockState, Error> {
+fn lock_state(locks: &ServerLocks, unit: NodeId) -> ApiResult<v1::LockState> {
     Ok(match locks.may_hold_old_keys(unit.get())? {
         None => v1::LockState::NotLocked,
         Some(true) => v1::LockState::OldKeysMayRemain,
@@ -57,11 +58,7 @@ fn lock_state(locks: &ServerLocks, unit: NodeId) -> Result<v1::LockState, Error>
     })
 }
 
-fn server_lock_to_wire(
-    locks: &ServerLocks,
-    unit: NodeId,
-    summary: Option<LockSummary>,
-) -> Result<v1::ComputerLock, Error> {
+fn lock_to_wire(locks: &ServerLocks, unit: NodeId, summary: Option<LockSummary>) -> ApiResult<v1::ComputerLock> {
     let view = locks.requests().view();
     let left = node_left_at(view, unit)?;
     let rotated = exposure_ended_at(view)?;

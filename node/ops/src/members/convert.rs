@@ -7,7 +7,7 @@ use crate::members::{
 };
 use plantao_net::time::millis;
 use plantao_node_base::entropy::Entropy;
-use plantao_node_clinic::grpc::convert::error_to_status;
+use plantao_node_clinic::grpc::convert::{ApiResult, error_to_status};
 use plantao_node_clinic::pipeline::{Error, WriteResult};
 use plantao_node_raft::consensus::RaftStatus as Seen;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
@@ -20,10 +20,7 @@ use plantao_text::Phrase;
 use tonic::{Code, Status};
 
 /// Counts the files that rely on `node`. Returns `None` if `node` is 0, which names no node.
-pub(crate) async fn count_reliant_files(
-    members: &MembershipReconciler,
-    node: u64,
-) -> Result<Option<v1::Reliance>, Error> {
+pub(crate) async fn count_reliant_files(members: &MembershipReconciler, node: u64) -> ApiResult<Option<v1::Reliance>> {
     if node == 0 {
         return Ok(None);
     }
@@ -32,7 +29,7 @@ pub(crate) async fn count_reliant_files(
 }
 
 /// Whether `node` holds the root key, in which case its replacement will too.
-pub(crate) fn has_root_key(view: &dyn View, node: u64) -> Result<bool, Error> {
+pub(crate) fn has_root_key(view: &dyn View, node: u64) -> ApiResult<bool> {
     Ok(rows::node(view, NodeId(node))?.ok_or(Error::NotFound(ObjectKind::Node))?.description.keyed)
 }
 
@@ -47,7 +44,7 @@ fn role_to_wire(value: DesiredRole) -> i32 {
 }
 
 /// Parses an operator's request to change the membership.
-pub(crate) fn parse_membership_order(value: v1::ChangeMembersRequest) -> Result<MembershipOrder, Error> {
+pub(crate) fn parse_membership_order(value: v1::ChangeMembersRequest) -> ApiResult<MembershipOrder> {
     let change = |change: &v1::MemberChange| {
         let to = match change.to() {
             v1::Standing::Voter => DesiredRole::Voter,
@@ -104,17 +101,12 @@ pub(crate) fn to_status(refusal: &MembershipRefusal) -> Status {
     }
 }
 
-/// Converts the effect of a membership change, whether only planned or already made.
-pub(crate) fn forecast_to_wire(
-    value: &ChangeForecast,
-    may_lose: usize,
-    layout_version: u32,
-    changed: bool,
-) -> v1::ChangeMembersResponse {
+/// Converts the effect of a membership change that is not made yet.
+pub(crate) fn forecast_to_wire(value: &ChangeForecast, may_lose: usize) -> v1::ChangeMembersResponse {
     let count = |value: usize| u32::try_from(value).unwrap_or(u32::MAX);
     v1::ChangeMembersResponse {
-        layout_version,
-        changed,
+        layout_version: value.version,
+        changed: false,
         voters: count(value.verdict.voters.len()),
         may_lose: count(may_lose),
         answering: count(value.answering),
@@ -144,7 +136,7 @@ pub(crate) fn list_joined_nodes(
     view: &dyn View,
     seen: &Seen,
     members: &MembershipReconciler,
-) -> Result<Vec<v1::NodeStanding>, Error> {
+) -> ApiResult<Vec<v1::NodeStanding>> {
     let standings = layout::effective_roles(view)?;
     let mut nodes = Vec::new();
     for (id, row) in rows::every_node(view)? {

@@ -2,8 +2,7 @@
 
 use super::convert;
 use crate::notices::{Notices, monitor_origin, smtp};
-use crate::operator::operator_of;
-use crate::operator::propose_for_operator;
+use crate::operator::{operator_of, propose_for_operator};
 use plantao_node_rules::Command;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::{localized_status, refusal_status};

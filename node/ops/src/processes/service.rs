@@ -10,6 +10,7 @@ use plantao_proto::admin::v1;
 use plantao_proto::public::v1::{ReportProcessRequest, ReportProcessResponse};
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
+use plantao_proto::rpc::public;
 use tonic::Request;
 use tracing::info;
 
@@ -27,11 +28,8 @@ impl rpc::admin::ProcessService for ProcessControl {
     }
 }
 
-impl rpc::public::PageProcessService for ProcessControl {
-    async fn report_process(
-        &self,
-        request: Request<ReportProcessRequest>,
-    ) -> rpc::public::Reply<ReportProcessResponse> {
+impl public::PageProcessService for ProcessControl {
+    async fn report_process(&self, request: Request<ReportProcessRequest>) -> public::Reply<ReportProcessResponse> {
         let caller = peer_identity(&request)?.identity.clone();
         if caller.role() != Some(ClientRole::Web) {
             return Err(error_to_status(&Error::Denied));

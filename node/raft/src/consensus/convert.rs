@@ -17,7 +17,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use plantao_proto::peer::v1 as wire;
+use plantao_proto::peer::v1::{self as wire, PeerHeader};
 
 use crate::consensus::links::reachability::LinkReport;
 use crate::consensus::read_index::ReadIndexError;
@@ -28,6 +28,8 @@ use plantao_node_store::storage::wal::EntryId;
 const ENTRIES_MAX: usize = 4 * APPEND_ENTRIES_MAX as usize;
 
 type Parsed<T> = Result<T, ConvertError>;
+type TransferRequest = TransferLeaderRequest<TypeConfig>;
+type TransferResponse = TransferLeaderResponse<TypeConfig>;
 
 /// Why a peer's message is refused.
 #[derive(Debug, thiserror::Error)]
@@ -85,8 +87,8 @@ pub enum HeaderError {
 
 impl LocalIdentity {
     /// The header of a call to node `to`.
-    pub fn header(&self, to: u64) -> wire::PeerHeader {
-        wire::PeerHeader {
+    pub fn header(&self, to: u64) -> PeerHeader {
+        PeerHeader {
             cluster_id: bytes::Bytes::copy_from_slice(self.cluster.as_bytes()),
             incarnation: self.incarnation,
             from_node_id: self.node,
@@ -99,11 +101,7 @@ impl LocalIdentity {
     ///
     /// # Errors
     /// The first header field that does not match.
-    pub fn check_header(
-        &self,
-        header: Option<&wire::PeerHeader>,
-        certificate_node: Option<u64>,
-    ) -> Result<u64, HeaderError> {
+    pub fn check_header(&self, header: Option<&PeerHeader>, certificate_node: Option<u64>) -> Result<u64, HeaderError> {
         let header = header.ok_or(HeaderError::Missing)?;
         if header.cluster_id != self.cluster.as_bytes().as_slice() {
             return Err(HeaderError::Cluster);
@@ -154,7 +152,7 @@ fn parse_entry(entry: wire::Entry) -> Parsed<Entry> {
 /// Encodes an append request. The caller encodes `entries` itself, because it limits their size.
 pub(super) fn wire_append_request(
     request: &AppendEntriesRequest<TypeConfig>,
-    header: wire::PeerHeader,
+    header: PeerHeader,
     entries: Vec<wire::Entry>,
     clocks: ClockReadings,
 ) -> wire::AppendRequest {
@@ -222,7 +220,7 @@ pub(super) fn parse_append_result(
     })
 }
 
-pub(super) fn wire_vote_request(request: &VoteRequest<TypeConfig>, header: wire::PeerHeader) -> wire::VoteRequest {
+pub(super) fn wire_vote_request(request: &VoteRequest<TypeConfig>, header: PeerHeader) -> wire::VoteRequest {
     wire::VoteRequest {
         header: Some(header),
         vote: Some(wire_vote(&request.vote)),
@@ -254,10 +252,7 @@ pub(super) fn parse_vote_response(response: wire::VoteResponse) -> Parsed<VoteRe
     Ok(VoteResponse::new(granted_by, response.last.map(log_id), response.granted))
 }
 
-pub(super) fn wire_transfer_request(
-    request: &TransferLeaderRequest<TypeConfig>,
-    header: wire::PeerHeader,
-) -> wire::TransferLeaderRequest {
+pub(super) fn wire_transfer_request(request: &TransferRequest, header: PeerHeader) -> wire::TransferLeaderRequest {
     wire::TransferLeaderRequest {
         header: Some(header),
         from_leader: Some(wire_vote(request.from_leader())),
@@ -266,14 +261,12 @@ pub(super) fn wire_transfer_request(
     }
 }
 
-pub(super) fn parse_transfer_request(
-    request: wire::TransferLeaderRequest,
-) -> Parsed<TransferLeaderRequest<TypeConfig>> {
+pub(super) fn parse_transfer_request(request: wire::TransferLeaderRequest) -> Parsed<TransferRequest> {
     let from = parse_vote(request.from_leader, "from_leader")?;
     Ok(TransferLeaderRequest::new(from, request.to_node_id, request.last.map(log_id)))
 }
 
-pub(super) fn wire_transfer_response(response: TransferLeaderResponse<TypeConfig>) -> wire::TransferLeaderResponse {
+pub(super) fn wire_transfer_response(response: TransferResponse) -> wire::TransferLeaderResponse {
     use wire::transfer_leader_response::{LogNotFlushed, Result, VoteChanged};
     let result = match response {
         Ok(()) => Result::Accepted(true),
@@ -289,9 +282,7 @@ pub(super) fn wire_transfer_response(response: TransferLeaderResponse<TypeConfig
     wire::TransferLeaderResponse { result: Some(result) }
 }
 
-pub(super) fn parse_transfer_response(
-    response: wire::TransferLeaderResponse,
-) -> Parsed<TransferLeaderResponse<TypeConfig>> {
+pub(super) fn parse_transfer_response(response: wire::TransferLeaderResponse) -> Parsed<TransferResponse> {
     use wire::transfer_leader_response::Result;
     Ok(match response.result.ok_or(ConvertError::Missing { field: "result" })? {
         Result::Accepted(_) => Ok(()),
@@ -571,7 +562,7 @@ mod tests {
             Err(HeaderError::Incarnation { theirs: 2, ours: 3 })
         );
         for cluster_id in [Bytes::new(), Bytes::from_static(&[7; 15]), Bytes::from_static(&[8; 16])] {
-            let other = wire::PeerHeader { cluster_id, ..header.clone() };
+            let other = PeerHeader { cluster_id, ..header.clone() };
             assert_eq!(local_identity().check_header(Some(&other), Some(2)), Err(HeaderError::Cluster));
         }
     }

@@ -1,11 +1,11 @@
 //! Admits calls to the peer plane. The caller must be a numbered node of this cluster and incarnation, must use its own
 //! number, and must not have been removed. The services check the request itself afterwards.
 
-use plantao_proto::rpc::PeerRequest;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use plantao_proto::peer::v1::PeerHeader;
+use plantao_proto::rpc::PeerRequest;
 use tonic::{Request, Status};
 
 use crate::consensus::{CallerConnection, Consensus, HeaderError, LocalIdentity, incarnations};

@@ -1,8 +1,7 @@
 //! `plantao.peer.v1.SuccessionService`: voters agree on whether the leader is gone.
 
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::rpc::peer::SuccessionService;
-use plantao_proto::rpc::peer::{Reply, call};
+use plantao_proto::rpc::peer::{Reply, SuccessionService, call};
 
 use super::authorizer::PeerAuthorizer;
 use crate::consensus::FastFailover;

@@ -1,12 +1,12 @@
 //! `plantao.peer.v1.ForwardService`: passes proposals and ReadIndex requests towards the leader, and answers Hello.
 
-use plantao_proto::rpc::peer::{Reply, call};
+use plantao_proto::peer::v1::{ProposeManyRequest, ProposeManyResponse, ReadIndexRequest, ReadIndexResponse};
+use plantao_proto::rpc::peer::{ForwardService, Reply, call};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::rpc::peer::ForwardService;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
@@ -37,12 +37,8 @@ impl PeerForwardService {
         Self { authorizer, forwarder, stopping }
     }
 
-    async fn serve_proposals(
-        &self,
-        caller: CallerNode,
-        request: wire::ProposeManyRequest,
-    ) -> Reply<wire::ProposeManyResponse> {
-        let wire::ProposeManyRequest { header, envelopes } = request;
+    async fn serve_proposals(&self, caller: CallerNode, request: ProposeManyRequest) -> Reply<ProposeManyResponse> {
+        let ProposeManyRequest { header, envelopes } = request;
         let from = self.authorizer.authorize_call(caller, header.as_ref())?;
         if envelopes.len() > BATCH_PROPOSALS_MAX {
             return Err(Status::invalid_argument(format!(
@@ -59,15 +55,11 @@ impl PeerForwardService {
             Err(ProposeError::Malformed(_)) => wire_propose_result(Err(ProposeError::NotLeader { leader: None })),
             result => wire_propose_result(result),
         });
-        Ok(wire::ProposeManyResponse { answers: answers.collect() })
+        Ok(ProposeManyResponse { answers: answers.collect() })
     }
 
-    async fn serve_read_index(
-        &self,
-        caller: CallerNode,
-        request: wire::ReadIndexRequest,
-    ) -> Reply<wire::ReadIndexResponse> {
-        let wire::ReadIndexRequest { header, hops } = request;
+    async fn serve_read_index(&self, caller: CallerNode, request: ReadIndexRequest) -> Reply<ReadIndexResponse> {
+        let ReadIndexRequest { header, hops } = request;
         let from = self.authorizer.authorize_call(caller, header.as_ref())?;
         check_hops(hops)?;
         let index = self.forwarder.serve_read_index(from, hops, Instant::now() + READ_TIMEOUT).await;
@@ -108,7 +100,7 @@ impl ForwardService for PeerForwardService {
         }
     }
 
-    type ProposalsStream = ResponseStream<wire::ProposeManyResponse>;
+    type ProposalsStream = ResponseStream<ProposeManyResponse>;
 
     async fn proposals(&self, request: call::Proposals) -> Reply<Self::ProposalsStream> {
         let caller = CallerNode::from_request(&request)?;
@@ -119,12 +111,12 @@ impl ForwardService for PeerForwardService {
         }))
     }
 
-    async fn read_index(&self, request: call::ReadIndex) -> Reply<wire::ReadIndexResponse> {
+    async fn read_index(&self, request: call::ReadIndex) -> Reply<ReadIndexResponse> {
         let caller = CallerNode::from_request(&request)?;
         self.serve_read_index(caller, request.into_inner()).await
     }
 
-    type ReadIndexesStream = ResponseStream<wire::ReadIndexResponse>;
+    type ReadIndexesStream = ResponseStream<ReadIndexResponse>;
 
     async fn read_indexes(&self, request: call::ReadIndexes) -> Reply<Self::ReadIndexesStream> {
         let caller = CallerNode::from_request(&request)?;

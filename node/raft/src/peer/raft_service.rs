@@ -1,12 +1,11 @@
 //! `plantao.peer.v1.RaftService`: Raft's own calls. Heartbeats and votes do not wait for this node's disk, except for the first
 //! message after a peer restarts.
 
-use plantao_proto::rpc::peer::{Reply, call};
+use plantao_proto::rpc::peer::{RaftService, Reply, call};
 use std::sync::{Arc, OnceLock};
 
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::peer::v1::snapshot_part::Part;
-use plantao_proto::rpc::peer::RaftService;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 use tonic::{Status, Streaming};
@@ -93,10 +92,8 @@ fn parse_snapshot_id(description: &[u8]) -> Reply<SnapshotId> {
 async fn run_disk_work<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, snapshot::Error> + Send + 'static,
 ) -> Reply<T> {
-    plantao_node_base::work::blocking(work)
-        .await
-        .map_err(|_| Status::internal("the snapshot cannot be stored"))?
-        .map_err(status_for_snapshot_error)
+    let done = plantao_node_base::work::blocking(work).await;
+    done.map_err(|_| Status::internal("the snapshot cannot be stored"))?.map_err(status_for_snapshot_error)
 }
 
 impl RaftService for PeerRaftService {

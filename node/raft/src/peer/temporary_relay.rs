@@ -6,7 +6,7 @@
 //! The temporary relay uses a short-lived certificate with the lost relay's id, so the units need no change. Its Hello reports no
 //! links, and nodes try such a member as a relay to every other. It serves no Raft calls, so it counts towards no majority.
 
-use plantao_proto::rpc::peer::{Reply, call};
+use plantao_proto::rpc::peer::{self, ForwardService, Reply, call};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
@@ -20,7 +20,6 @@ use plantao_node_base::clock::SharedClock;
 use plantao_node_store::storage::metadata::level::{LEVEL_FIRST, PROGRAM_VERSION};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc::Router;
-use plantao_proto::rpc::peer::{self, ForwardService};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tonic::Status;

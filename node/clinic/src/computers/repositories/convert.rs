@@ -1,8 +1,7 @@
 //! Converts the messages about restic repositories.
 
 use super::{RepositoryError, ResticCredentialsAndOptions};
-use crate::grpc::convert::ApiResult;
-use crate::grpc::convert::invalid;
+use crate::grpc::convert::{ApiResult, invalid};
 use crate::map_variants;
 use crate::pipeline::Error;
 use plantao_node_rules::security::computers::{FileKind, FileName, ResticServerRow};

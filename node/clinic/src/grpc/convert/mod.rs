@@ -211,13 +211,10 @@ pub(crate) fn is_unchanged(written: &WriteResult) -> bool {
     !written.is_provisional && matches!(written.outcome, Outcome::Confirmed { changed: false, .. })
 }
 
-/// Converts the outcome of a write. `has_same_content` says whether the stored content equals the request's, if the two were compared.
-pub(crate) fn compared_outcome_to_wire(
-    written: WriteResult,
-    has_same_content: Option<bool>,
-) -> Option<v1::WriteOutcome> {
+/// Converts the outcome of a write. `is_same` says whether the stored content equals the request's, if the two were compared.
+pub(crate) fn compared_outcome_to_wire(written: WriteResult, is_same: Option<bool>) -> Option<v1::WriteOutcome> {
     use v1::write_outcome::Outcome as Wire;
-    let kept_content = i32::from(match has_same_content {
+    let kept_content = i32::from(match is_same {
         None => v1::KeptContent::Unspecified,
         Some(true) => v1::KeptContent::Same,
         Some(false) => v1::KeptContent::Different,

@@ -29,6 +29,9 @@ pub struct MalformedMessage(pub(crate) &'static str);
 
 pub(crate) type Parsed<T> = Result<T, MalformedMessage>;
 
+/// The upload that a chunk belongs to, if any, and the chunk's number in it.
+pub(crate) type UploadPosition = Option<(UploadId, u32)>;
+
 /// Where and when a chunk became durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ChunkReceipt {
@@ -129,7 +132,7 @@ pub(crate) fn parse_upload_id(bytes: &[u8]) -> Parsed<UploadId> {
     <[u8; 16]>::try_from(bytes).map(UploadId::from_bytes).map_err(|_| MalformedMessage("an upload id"))
 }
 
-pub(crate) fn parse_upload_position(bytes: &[u8], sequence: u32) -> Parsed<Option<(UploadId, u32)>> {
+pub(crate) fn parse_upload_position(bytes: &[u8], sequence: u32) -> Parsed<UploadPosition> {
     if bytes.is_empty() { Ok(None) } else { Ok(Some((parse_upload_id(bytes)?, sequence))) }
 }
 
@@ -196,10 +199,10 @@ pub(super) fn put_request(
     header: PeerHeader,
     id: &ChunkId,
     sealed: Bytes,
-    upload_position: Option<(UploadId, u32)>,
+    of: UploadPosition,
 ) -> wire::PutChunkRequest {
-    let upload_id = upload_position.map(|(upload, _)| Bytes::copy_from_slice(upload.as_bytes())).unwrap_or_default();
-    let sequence = upload_position.map_or(0, |(_, sequence)| sequence);
+    let upload_id = of.map(|(upload, _)| Bytes::copy_from_slice(upload.as_bytes())).unwrap_or_default();
+    let sequence = of.map_or(0, |(_, sequence)| sequence);
     wire::PutChunkRequest { header: Some(header), chunk_id: id_to_wire(id), sealed, upload_id, sequence }
 }
 

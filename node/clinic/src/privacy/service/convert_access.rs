@@ -1,8 +1,7 @@
 //! Converts people, programs and the review of their access.
 
-use super::Call;
 use super::convert_duties::{actor_name, decrypt_text};
-use super::{Services, json_time};
+use super::{Call, Services, json_time};
 use crate::directory::units;
 use crate::grpc::convert::{ApiResult, id_to_wire, matter_id, role_name};
 use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
@@ -16,22 +15,23 @@ use plantao_node_rules::security::dpo as rules;
 use plantao_node_rules::security::dpo::{Grantee, ReviewRow};
 use plantao_node_rules::{Actor, Command, Role, rows};
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::KnownActor;
 use serde_json::{Value, json};
 
 const REVIEWS_LISTED: usize = 100;
 
 pub(super) async fn list_actors(call: Call<'_, v1::ListActorsRequest>) -> ApiResult<v1::ListActorsResponse> {
     call.authorize(Action::Review).await?;
-    let (actors, _) = filter_visible_actors(call.services, call.actor, all_actors(call.services)?)?;
+    let (actors, _) = visible_actors(call.services, call.actor, all_actors(call.services)?)?;
     Ok(v1::ListActorsResponse { as_of: None, actors })
 }
 
 /// Filters the list for a manager of some units, who sees only actors with access to those. Also returns whether any were hidden.
-pub(super) fn filter_visible_actors(
+pub(super) fn visible_actors(
     services: &Services,
     actor: &Actor,
-    mut all: Vec<v1::KnownActor>,
-) -> ApiResult<(Vec<v1::KnownActor>, bool)> {
+    mut all: Vec<KnownActor>,
+) -> ApiResult<(Vec<KnownActor>, bool)> {
     let view = services.requests().view();
     let count = all.len();
     let (roles, own) = match rows::person(view, actor.id)? {
@@ -47,16 +47,16 @@ pub(super) fn filter_visible_actors(
 }
 
 /// Lists all actors, including those who no longer have access.
-pub(super) fn all_actors(services: &Services) -> ApiResult<Vec<v1::KnownActor>> {
+pub(super) fn all_actors(services: &Services) -> ApiResult<Vec<KnownActor>> {
     let now = services.requests().consensus().cluster_time();
     describe_actors(services, rules::grantees(services.requests().view(), now)?)
 }
 
-pub(super) fn actors_with_access(services: &Services) -> ApiResult<Vec<v1::KnownActor>> {
+pub(super) fn actors_with_access(services: &Services) -> ApiResult<Vec<KnownActor>> {
     Ok(all_actors(services)?.into_iter().filter(|one| !one.ended).collect())
 }
 
-fn describe_actors(services: &Services, grantees: Vec<(Grantee, bool)>) -> ApiResult<Vec<v1::KnownActor>> {
+fn describe_actors(services: &Services, grantees: Vec<(Grantee, bool)>) -> ApiResult<Vec<KnownActor>> {
     let mut actors = Vec::new();
     for (grantee, has_access) in grantees {
         let ActorDescription { id, login, name, roles, units } =
@@ -72,26 +72,16 @@ fn describe_actors(services: &Services, grantees: Vec<(Grantee, bool)>) -> ApiRe
         let id = id_to_wire(id.as_bytes());
         let roles = roles.into_iter().map(str::to_owned).collect();
         let ended = !has_access;
-        actors.push(v1::KnownActor {
-            id,
-            program,
-            login,
-            name,
-            roles,
-            units,
-            ended,
-            idle_days,
-            unreviewed,
-            invited,
-            country,
-        });
+        let known =
+            KnownActor { id, program, login, name, roles, units, ended, idle_days, unreviewed, invited, country };
+        actors.push(known);
     }
     actors.sort_by_cached_key(|one| (one.program, fold_case_and_accents(&one.name)));
     Ok(actors)
 }
 
-pub(super) fn actors_json(actors: &[v1::KnownActor]) -> Value {
-    let actor = |one: &v1::KnownActor| {
+pub(super) fn actors_json(actors: &[KnownActor]) -> Value {
+    let actor = |one: &KnownActor| {
         json!({
             "kind": if one.program { "program" } else { "person" }, "login": one.login, "name": one.name, "roles": one.roles,
             "units": one.units, "idle_days": one.idle_days, "unreviewed": one.unreviewed, "invited": one.invited,
@@ -114,13 +104,13 @@ pub(super) async fn get_access_review(
     };
     let reviews = rules::privacy_cases(view, None, REVIEWS_LISTED)?.iter().map(head).collect::<ApiResult<_>>()?;
     if request.number == 0 {
-        let (actors, partial) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
+        let (actors, partial) = visible_actors(services, actor, actors_with_access(services)?)?;
         return Ok(v1::GetAccessReviewResponse { actors, partial, reviews, ..Default::default() });
     }
     let review = head(&rules::privacy_case(view, request.number)?.ok_or(Error::NotFound(ObjectKind::Matter))?)?;
     let reviewed = rules::reviewed_grantees(view, request.number)?.into_iter().map(|one| (one, true));
     let actors = describe_actors(services, reviewed.collect())?;
-    let (actors, partial) = filter_visible_actors(services, actor, actors)?;
+    let (actors, partial) = visible_actors(services, actor, actors)?;
     let report = json!({
         "number": review.number, "reviewed_at": json_time(review.signed_ms), "reviewed_by": review.signed_by,
         "remarks": review.remarks, "actors": actors_json(&actors), "partial": partial,
@@ -133,7 +123,7 @@ pub(super) async fn get_access_review(
 pub(super) async fn sign_review_draft(call: Call<'_, v1::SignAccessReviewRequest>) -> ApiResult<Draft> {
     let Call { services, actor, request } = call;
     // A signed review lists everybody, so only a person who may see the whole list can sign it.
-    let (_, is_any_hidden) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
+    let (_, is_any_hidden) = visible_actors(services, actor, actors_with_access(services)?)?;
     if is_any_hidden {
         return Err(Error::Denied);
     }

@@ -48,10 +48,8 @@ pub(super) async fn open_request_draft(call: Call<'_, v1::OpenCopyRequestRequest
 }
 
 pub(super) async fn end_request_draft(call: Call<'_, v1::EndCopyRequestRequest>) -> ApiResult<Draft> {
-    Ok(Draft::Plain(Command::EndCopy(rules::EndCopy {
-        number: call.request.number,
-        is_delivered: call.request.delivered,
-    })))
+    let end = rules::EndCopy { number: call.request.number, is_delivered: call.request.delivered };
+    Ok(Draft::Plain(Command::EndCopy(end)))
 }
 
 pub(super) async fn copy_exported_draft(call: Call<'_, v1::NoteCopyExportedRequest>) -> ApiResult<Draft> {
@@ -116,7 +114,7 @@ pub(super) async fn read_copy_page(call: Call<'_, v1::ReadCopyRequest>) -> ApiRe
             DirectoryEntryId::Room(id) => *id.as_bytes(),
         };
         if let std::collections::btree_map::Entry::Vacant(unknown) = names.entry(id) {
-            unknown.insert(directory_name_to_wire(requests, entry, &id)?);
+            unknown.insert(name_to_wire(requests, entry, &id)?);
         }
     }
     let item = |(item, earlier): (_, Vec<_>)| {
@@ -148,18 +146,11 @@ fn directory_entries_of(item: &CopyItem) -> Vec<DirectoryEntryId> {
 }
 
 fn directory_entries_of_slot(slot: &Slot) -> Vec<DirectoryEntryId> {
-    vec![
-        DirectoryEntryId::Unit(slot.unit),
-        DirectoryEntryId::Practitioner(slot.practitioner),
-        DirectoryEntryId::Room(slot.room),
-    ]
+    use DirectoryEntryId::{Practitioner, Room, Unit};
+    vec![Unit(slot.unit), Practitioner(slot.practitioner), Room(slot.room)]
 }
 
-fn directory_name_to_wire(
-    requests: &Requests,
-    entry: DirectoryEntryId,
-    id: &[u8; 16],
-) -> ApiResult<Option<v1::NamedEntry>> {
+fn name_to_wire(requests: &Requests, entry: DirectoryEntryId, id: &[u8; 16]) -> ApiResult<Option<v1::NamedEntry>> {
     let view = requests.view();
     let (found, zone) = match entry {
         DirectoryEntryId::Unit(unit) => {

@@ -1,7 +1,6 @@
 //! Converts duties, settings, alerts and countries. Also holds the helpers that the other `convert` files share.
 
-use super::Call;
-use super::Services;
+use super::{Call, Services};
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, copy_id, id_to_wire, invalid, parse_optional};
 use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
@@ -203,16 +202,9 @@ pub(super) fn locations_to_wire(view: &dyn View) -> ApiResult<Vec<v1::Residence>
             KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, id_to_wire(copy.as_bytes())),
         };
         let confirmed_ms = place.confirmed_at.map_or(0, ClusterTime::millis);
-        let residency::DataLocation { name, country, basis, .. } = place;
-        v1::Residence {
-            kind: kind.into(),
-            node_id,
-            copy_id,
-            name,
-            country,
-            confirmed_ms,
-            basis: basis.unwrap_or_default(),
-        }
+        let basis = place.basis.unwrap_or_default();
+        let residency::DataLocation { name, country, .. } = place;
+        v1::Residence { kind: kind.into(), node_id, copy_id, name, country, confirmed_ms, basis }
     };
     Ok(residency::data_locations(view)?.into_iter().map(residence).collect())
 }

@@ -1,8 +1,7 @@
 //! Converts the file of an incident, and counts its patients.
 
-use super::Call;
 use super::convert_duties::{actor_name, decrypt_text, page_of_rows, parse_recent_time, parse_time_or_now};
-use super::{Services, convert_letters, convert_theft};
+use super::{Call, Services, convert_letters, convert_theft};
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, actor_id, id_to_wire, invalid, matter_id, parse_optional, patient_id};
 use crate::grpc::validate::check_single_line_text;
@@ -117,7 +116,7 @@ pub(super) async fn incident_entry_draft(call: Call<'_, v1::AddIncidentEntryRequ
 }
 
 fn parse_scope(asked: &v1::IncidentScope) -> ApiResult<AffectedScope> {
-    let scope = match (asked.actor_ids.len(), asked.lost_place.is_empty()) {
+    Ok(match (asked.actor_ids.len(), asked.lost_place.is_empty()) {
         (1..=20, true) => AffectedScope::Actors {
             ids: asked.actor_ids.iter().map(|id| actor_id("actor_ids", id)).collect::<ApiResult<_>>()?,
             period: convert::parse_interval(asked.from_ms, asked.to_ms)?,
@@ -128,8 +127,7 @@ fn parse_scope(asked: &v1::IncidentScope) -> ApiResult<AffectedScope> {
             keys_lost: asked.keys_lost,
         },
         _ => return invalid("scope", Phrase("service-must-name-1-to-20")),
-    };
-    Ok(scope)
+    })
 }
 
 /// Counts the patients that `parse_scope` affects. Blocks the thread.

@@ -1,10 +1,9 @@
 //! Converts the inventory and the statistics, both of which count the whole clinic.
 
-use super::Call;
-use super::convert_access::{actors_json, actors_with_access, filter_visible_actors};
+use super::convert_access::{actors_json, actors_with_access, visible_actors};
 use super::convert_duties::locations_to_wire;
 use super::convert_theft::unit_servers as unit_computers;
-use super::{Services, json_enum_name, json_time};
+use super::{Call, Services, json_enum_name, json_time};
 use crate::agenda::convert::state_to_wire;
 use crate::grpc::convert::{ApiResult, invalid, role_name};
 use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
@@ -21,7 +20,8 @@ use plantao_node_rules::engine::access::{RightScope, scope};
 use plantao_node_rules::security::dpo::SetStatement;
 use plantao_node_rules::security::{computers, dpo as rules};
 use plantao_node_rules::{Command, rows};
-use plantao_proto::public::v1::{self, DataClass, statistics_cell};
+use plantao_proto::public::v1::GetInventoryResponse;
+use plantao_proto::public::v1::{self, ClassFacts, DataClass, KnownActor, statistics_cell};
 use plantao_text::Phrase;
 use prost::Message as _;
 use serde_json::{Value, json};
@@ -82,20 +82,20 @@ pub(super) async fn processing_statement_draft(call: Call<'_, v1::SetStatementRe
     Ok(Draft::Plain(Command::SetStatement(SetStatement { content, missing: count_missing_fields(&statement) })))
 }
 
-pub(super) async fn get_inventory(call: Call<'_, v1::GetInventoryRequest>) -> ApiResult<v1::GetInventoryResponse> {
+pub(super) async fn get_inventory(call: Call<'_, v1::GetInventoryRequest>) -> ApiResult<GetInventoryResponse> {
     let Call { services, actor, request } = call;
     call.authorize(Action::Review).await?;
     let statement = read_statement(services.requests())?;
     let missing = count_missing_fields(&statement);
     if request.only_statement {
-        return Ok(v1::GetInventoryResponse { statement: Some(statement), missing, ..Default::default() });
+        return Ok(GetInventoryResponse { statement: Some(statement), missing, ..Default::default() });
     }
-    let (actors, partial) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
+    let (actors, partial) = visible_actors(services, actor, actors_with_access(services)?)?;
     let places = locations_to_wire(services.requests().view())?;
     let counts = services.run_exclusive_scan(|services| Ok(ItemCounts::count_all(services.requests().view())?)).await?;
     let classes = data_class_facts(services, &actors, counts)?;
     let or_null = |text: &str| json!(Some(text).filter(|text| !text.trim().is_empty()));
-    let class = |(facts, stated): (&v1::ClassFacts, &v1::ClassStatement)| {
+    let class = |(facts, stated): (&ClassFacts, &v1::ClassStatement)| {
         json!({
             "class": json_enum_name(facts.class().as_str_name(), "DATA_CLASS_"), "count": facts.count, "retention": facts.retention,
             "roles": facts.roles, "programs": facts.programs, "purpose": or_null(&stated.purpose),
@@ -122,24 +122,10 @@ pub(super) async fn get_inventory(call: Call<'_, v1::GetInventoryRequest>) -> Ap
     });
     let report = services.sign_report("signed_inventory", report)?;
     let statement = Some(statement);
-    Ok(v1::GetInventoryResponse {
-        as_of: None,
-        statement,
-        classes,
-        actors,
-        places,
-        missing,
-        report,
-        computers,
-        partial,
-    })
+    Ok(GetInventoryResponse { as_of: None, statement, classes, actors, places, missing, report, computers, partial })
 }
 
-fn data_class_facts(
-    services: &Services,
-    actors: &[v1::KnownActor],
-    counts: ItemCounts,
-) -> ApiResult<Vec<v1::ClassFacts>> {
+fn data_class_facts(services: &Services, actors: &[KnownActor], counts: ItemCounts) -> ApiResult<Vec<ClassFacts>> {
     let view = services.requests().view();
     let of_patients = say::patient_retention_text(rows::privacy_head(view)?.chart_years());
     let facts = |(class, module): (DataClass, Module)| {
@@ -167,7 +153,7 @@ fn data_class_facts(
         let term_roles = of_consent_forms.map(|one| role_name(one).to_owned()).collect();
         let retention_english = say::retention_in_english(retention, rows::privacy_head(view)?.chart_years());
         let retention = retention.to_owned();
-        Ok(v1::ClassFacts { class: class.into(), count, retention, retention_english, roles, term_roles, programs })
+        Ok(ClassFacts { class: class.into(), count, retention, retention_english, roles, term_roles, programs })
     };
     CLASS_MODULES.into_iter().map(facts).collect()
 }

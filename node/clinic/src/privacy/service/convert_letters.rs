@@ -8,19 +8,19 @@ use plantao_messages::dpo::IncidentFacts;
 use plantao_node_rules::ClusterTime;
 use plantao_node_rules::security::dpo as rules;
 use plantao_node_rules::security::dpo::IncidentRow;
-use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_entry::Step};
+use plantao_proto::public::v1::{self, Incident, IncidentDecision, IncidentEntry, IncidentPhase, incident_entry::Step};
 use serde_json::{Value, json};
 
 pub(super) fn incident_facts(
     services: &Services,
-    incident: &v1::Incident,
-    entries: &[v1::IncidentEntry],
+    incident: &Incident,
+    entries: &[IncidentEntry],
 ) -> ApiResult<IncidentFacts> {
     let local = |ms| services.zone.local_time(ClusterTime::saturating_from_millis(ms));
     let day = |ms| local(ms).strftime("%d/%m/%Y").to_string();
     let notes = |phases: &[IncidentPhase]| {
         let is_wanted =
-            |one: &&v1::IncidentEntry| phases.iter().any(|phase| one.step == Some(Step::Phase((*phase).into())));
+            |one: &&IncidentEntry| phases.iter().any(|phase| one.step == Some(Step::Phase((*phase).into())));
         Vec::from_iter(entries.iter().filter(is_wanted).map(|one| one.text.as_str())).join("\n")
     };
     let v1::Statement { controller, officer, processors, .. } = read_statement(services.requests())?;
@@ -54,8 +54,8 @@ pub(super) fn incident_facts(
 pub(super) fn notice_declaration_text(
     services: &Services,
     facts: &IncidentFacts,
-    incident: &v1::Incident,
-    entries: &[v1::IncidentEntry],
+    incident: &Incident,
+    entries: &[IncidentEntry],
 ) -> String {
     let notified = entries.iter().rfind(|one| one.step == Some(Step::Decision(IncidentDecision::PatientsTold.into())));
     let Some(notified) = notified.filter(|_| incident.patients_told_ms != 0) else { return String::new() };
@@ -65,7 +65,7 @@ pub(super) fn notice_declaration_text(
 
 /// Lists the phases that still need a note (Resolution CD/ANPD 15/2024, art. 10, § 1). A reason for sending no notice counts as
 /// the assessment.
-pub(super) fn undocumented_phases(incident: &v1::Incident, entries: &[v1::IncidentEntry]) -> Vec<IncidentPhase> {
+pub(super) fn undocumented_phases(incident: &Incident, entries: &[IncidentEntry]) -> Vec<IncidentPhase> {
     use IncidentPhase::{Assessment, Communication, Containment, Eradication, Identification, Recovery};
     let has = |phase: IncidentPhase| entries.iter().any(|one| one.step == Some(Step::Phase(phase.into())));
     let is_needless = |phase| match phase {
@@ -74,17 +74,15 @@ pub(super) fn undocumented_phases(incident: &v1::Incident, entries: &[v1::Incide
         Communication => incident.authority_told_ms == 0 && incident.patients_told_ms == 0,
         _ => false,
     };
-    [Identification, Assessment, Containment, Communication]
-        .into_iter()
-        .filter(|one| !has(*one) && !is_needless(*one))
-        .collect()
+    let required = [Identification, Assessment, Containment, Communication];
+    required.into_iter().filter(|one| !has(*one) && !is_needless(*one)).collect()
 }
 
 pub(super) fn report_json(
     services: &Services,
     row: &IncidentRow,
-    incident: &v1::Incident,
-    entries: &[v1::IncidentEntry],
+    incident: &Incident,
+    entries: &[IncidentEntry],
 ) -> ApiResult<Value> {
     let v1::Statement { controller, officer, .. } = read_statement(services.requests())?;
     let text_or_null = |text: &str| json!(Some(text).filter(|text| !text.is_empty()));
@@ -104,7 +102,7 @@ pub(super) fn report_json(
     }))
 }
 
-fn entry_json(services: &Services, entry: &v1::IncidentEntry) -> ApiResult<Value> {
+fn entry_json(services: &Services, entry: &IncidentEntry) -> ApiResult<Value> {
     let (kind, step) = match entry.step.as_ref().unwrap_or(&Step::Phase(0)) {
         Step::Phase(phase) => {
             let name = IncidentPhase::try_from(*phase).unwrap_or_default().as_str_name();

@@ -14,8 +14,7 @@ use plantao_node_rules::rows::ImageRow;
 use plantao_node_rules::{ChunkId, NodeId, UploadId, View, ViewFault, rows};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::refusal::localized_status;
-use plantao_proto::rpc::peer::ArchiveService;
-use plantao_proto::rpc::peer::{Reply, call};
+use plantao_proto::rpc::peer::{ArchiveService, Reply, call};
 use plantao_text::Phrase;
 use tonic::Status;
 

@@ -19,8 +19,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::Code;
-use tonic::Status;
+use tonic::{Code, Status};
+
+type ResponseSender = mpsc::Sender<Result<v1::ProveResponse, Status>>;
 
 /// The number of chunks that each holder must prove, unless the request gives another number.
 const CHALLENGE_CHUNKS: usize = plantao_node_store::chunks::challenge::SAMPLE_CHUNKS;
@@ -52,12 +53,7 @@ impl ProofServices {
         Self { requests, node, entropy, prover, proofs, lists }
     }
 
-    async fn stream_proof(
-        self,
-        options: ProofOptions,
-        answers: mpsc::Sender<Result<v1::ProveResponse, Status>>,
-        _permit: OwnedSemaphorePermit,
-    ) {
+    async fn stream_proof(self, options: ProofOptions, answers: ResponseSender, _permit: OwnedSemaphorePermit) {
         let started = Instant::now();
         // A proof also works without a quorum; it then states that it is not linearizable.
         let linearizable = self.requests.wait_for_consistency(Consistency::Linearizable).await.is_ok();
@@ -111,7 +107,8 @@ impl rpc::admin::ProofService for ProofServices {
             0 => CHALLENGE_CHUNKS,
             asked if asked <= CHALLENGE_CHUNKS_MAX => asked,
             _ => {
-                return Err(Status::invalid_argument(format!("challenge_chunks: at most {CHALLENGE_CHUNKS_MAX}")).into());
+                let text = format!("challenge_chunks: at most {CHALLENGE_CHUNKS_MAX}");
+                return Err(Status::invalid_argument(text).into());
             }
         };
         let check_age_max = match request.check_age_ms_max {

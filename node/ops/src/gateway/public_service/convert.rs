@@ -1,6 +1,6 @@
 //! Converts the gateway's state and its browsers to public API messages.
 
-use crate::gateway::{BrowserAdmissionVerdict, FailoverProblem, FailoverReadiness, Gateway};
+use crate::gateway::{BrowserAdmissionVerdict as Verdict, FailoverProblem, FailoverReadiness, Gateway};
 use plantao_messages::Lang;
 use plantao_node_clinic::grpc::convert::ApiResult;
 use plantao_node_clinic::pipeline::{Draft, Error};
@@ -52,19 +52,15 @@ pub(super) fn check_browser_response(gateway: &Gateway, browser: &[u8]) -> ApiRe
     Ok(v1::CheckBrowserResponse { known, lack: problem_name(problem) })
 }
 
-pub(super) fn admission_to_wire(
-    gateway: &Gateway,
-    admission: BrowserAdmissionVerdict,
-) -> ApiResult<v1::AdmitBrowserResponse> {
+pub(super) fn admission_to_wire(gateway: &Gateway, admission: Verdict) -> ApiResult<v1::AdmitBrowserResponse> {
     let only =
         |admission: v1::Admission| v1::AdmitBrowserResponse { admission: admission.into(), ..Default::default() };
     Ok(match admission {
-        BrowserAdmissionVerdict::Unknown => only(v1::Admission::Unspecified),
-        BrowserAdmissionVerdict::NotNeeded => only(v1::Admission::NotNeeded),
-        BrowserAdmissionVerdict::Suspended => only(v1::Admission::Suspended),
-        BrowserAdmissionVerdict::Granted(Browser { node, .. })
-        | BrowserAdmissionVerdict::WebAppMoved(Browser { node, .. }) => {
-            let has_moved = matches!(admission, BrowserAdmissionVerdict::WebAppMoved(_));
+        Verdict::Unknown => only(v1::Admission::Unspecified),
+        Verdict::NotNeeded => only(v1::Admission::NotNeeded),
+        Verdict::Suspended => only(v1::Admission::Suspended),
+        Verdict::Granted(Browser { node, .. }) | Verdict::WebAppMoved(Browser { node, .. }) => {
+            let has_moved = matches!(admission, Verdict::WebAppMoved(_));
             let view = &**gateway.requests().state();
             let node_name = node_name(gateway, node)?;
             let served =

@@ -138,6 +138,7 @@ fn site_reports(
         let (own, known_to) = outage_history(outages.iter().filter(is_own), state, since, now);
         let is_working_voter = heard.is_voter && state == State::Works;
         let mut holders = report.proof.iter().flat_map(|proof| &proof.holders);
+        let holder = holders.find(|one| one.location.node == node && one.answer == proof::HolderResponseKind::Answered);
         Ok(v1::ProtectionPlace {
             node_id: node.get(),
             name: heard.name.clone(),
@@ -150,9 +151,7 @@ fn site_reports(
             outages: own,
             known_from_ms: rows::node(view, node)?.map_or(now, |row| row.joined_at).max(measured_since).millis(),
             known_to_ms: known_to,
-            copy: holders
-                .find(|one| one.location.node == node && one.answer == proof::HolderResponseKind::Answered)
-                .map(|one| holder_to_wire(one, now)),
+            copy: holder.map(|one| holder_to_wire(one, now)),
         })
     };
     report.members_findings.iter().map(place).collect()

@@ -26,6 +26,8 @@ const QUEUED_EVENTS_MAX: usize = 64;
 /// An idle stream sends its client a message at this interval.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
+type EventSender = mpsc::Sender<Result<v1::WatchEventsResponse, Status>>;
+
 /// The components that the health services use.
 pub struct HealthParts {
     pub findings: Findings,
@@ -63,12 +65,7 @@ impl HealthServices {
         }
     }
 
-    async fn stream_events(
-        self,
-        request: v1::WatchEventsRequest,
-        answers: mpsc::Sender<Result<v1::WatchEventsResponse, Status>>,
-        _permit: OwnedSemaphorePermit,
-    ) {
+    async fn stream_events(self, request: v1::WatchEventsRequest, answers: EventSender, _permit: OwnedSemaphorePermit) {
         let ring = &self.parts.ring;
         let mut last = ring.watch_sequence();
         let same = request.started_ms == 0 || request.started_ms == ring.started_ms();
