@@ -50,7 +50,9 @@ fn parse_media_type(wire: v1::MediaType) -> ApiResult<MediaType> {
 }
 
 fn media_type_to_wire(media_type: MediaType) -> i32 {
-    map_variants!(media_type, MediaType => v1::MediaType { Jpeg, Png, Dicom, Webp, Heic, Tiff, Bmp, Document }).into()
+    i32::from(map_variants!(media_type, MediaType => v1::MediaType {
+        Jpeg, Png, Dicom, Webp, Heic, Tiff, Bmp, Document, Backup as Unspecified,
+    }))
 }
 
 fn content_type_to_wire(kind: ContentType) -> i32 {
