@@ -6,6 +6,9 @@ use plantao_client::Id;
 pub(crate) use plantao_fhir::readable::visible_char;
 use std::str::FromStr;
 
+/// The name of a field that the source spells out.
+pub(crate) type FieldName = &'static str;
+
 /// The fields that a click on a free slot sets. They are carried along while the patient is found or registered.
 const SLOT_FIELDS: [&str; 5] = ["dia", "hora", "profissional", "sala", "vista"];
 /// The query fields that a POST accepts besides the slot. A link may name a form's subject, but must not choose its action.
@@ -31,12 +34,12 @@ impl FormFields {
         Self { pairs: pairs.collect() }
     }
 
-    pub(crate) fn get_all(&self, name: &'static str) -> impl Iterator<Item = &str> {
+    pub(crate) fn get_all(&self, name: FieldName) -> impl Iterator<Item = &str> {
         self.pairs.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
     /// Returns the field's value, or an empty string if the field is missing.
-    pub(crate) fn get(&self, name: &'static str) -> &str {
+    pub(crate) fn get(&self, name: FieldName) -> &str {
         self.get_all(name).next().unwrap_or_default()
     }
 
@@ -45,15 +48,20 @@ impl FormFields {
         self.pairs.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
-    pub(crate) fn has(&self, name: &'static str) -> bool {
+    pub(crate) fn has(&self, name: FieldName) -> bool {
         !self.get(name).is_empty()
     }
 
-    pub(crate) fn parsed<T: FromStr>(&self, name: &'static str) -> Result<T, Problem> {
+    pub(crate) fn parsed<T: FromStr>(&self, name: FieldName) -> Result<T, Problem> {
         self.get(name).parse().map_err(|_| Problem::bad_field(name))
     }
 
-    pub(crate) fn id(&self, name: &'static str) -> Result<Bytes, Problem> {
+    /// Like [`Self::parsed`], for a field that may be empty.
+    pub(crate) fn optional<T: FromStr>(&self, name: FieldName) -> Result<Option<T>, Problem> {
+        self.has(name).then(|| self.parsed(name)).transpose()
+    }
+
+    pub(crate) fn id(&self, name: FieldName) -> Result<Bytes, Problem> {
         self.parsed(name).map(Id::to_wire)
     }
 
@@ -83,6 +91,14 @@ impl FormFields {
         let mut bytes = *self.parsed::<Id>("novo")?.as_bytes();
         bytes[15] ^= nth;
         Ok(Id::from_bytes(bytes).to_wire())
+    }
+
+    /// Copies the free time whose button was pressed into the field `hora`.
+    pub(crate) fn adopt_clicked_free_time(&mut self) {
+        if self.has("livre") {
+            let time = self.get("livre").to_owned();
+            self.replace("hora", time);
+        }
     }
 
     pub(crate) fn slot_fields(&self) -> impl Iterator<Item = (&'static str, &str)> {

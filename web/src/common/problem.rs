@@ -25,8 +25,28 @@ impl Problem {
         Self { status, what: as_sentence(what), fix: as_sentence(fix), code: None }
     }
 
+    /// The input or the rules do not allow the change.
+    pub(crate) fn refused(what: &str, fix: &str) -> Self {
+        Self::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix)
+    }
+
+    /// The change collides with the current state, or needs a confirmation.
+    pub(crate) fn conflict(what: &str, fix: &str) -> Self {
+        Self::new(StatusCode::CONFLICT, what, fix)
+    }
+
+    /// The change cannot be made or finished now.
+    pub(crate) fn retry_later(what: &str, fix: &str) -> Self {
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, what, fix)
+    }
+
+    /// The change may or may not have been made.
+    pub(crate) fn unknown_outcome(fix: &str) -> Self {
+        Self::new(StatusCode::GATEWAY_TIMEOUT, "A confirmação não chegou.", fix)
+    }
+
     pub(crate) fn invalid(what: &str) -> Self {
-        Self::new(StatusCode::UNPROCESSABLE_ENTITY, what, "Corrija e tente de novo.")
+        Self::refused(what, "Corrija e tente de novo.")
     }
 
     pub(crate) fn bad_field(name: &str) -> Self {
@@ -47,51 +67,35 @@ impl Problem {
     }
 
     pub(crate) fn denied() -> Self {
-        Self::new(
-            StatusCode::FORBIDDEN,
-            "Seu perfil não permite isto nesta unidade.",
-            "Se precisar, fale com o gestor.",
-        )
+        let fix = "Se precisar, fale com o gestor.";
+        Self::new(StatusCode::FORBIDDEN, "Seu perfil não permite isto nesta unidade.", fix)
     }
 
     pub(crate) fn needs_majority() -> Self {
-        Self::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            "Isto precisa de conexão com a rede, e a unidade está sem.",
-            "Nada foi alterado. Repita quando a conexão voltar.",
-        )
+        let fix = "Nada foi alterado. Repita quando a conexão voltar.";
+        Self::retry_later("Isto precisa de conexão com a rede, e a unidade está sem.", fix)
     }
 
     pub(crate) fn unavailable() -> Self {
-        Self::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            "Não é possível fazer isto agora.",
-            "Nada foi alterado. Veja a página “Posso atender?”.",
-        )
+        Self::retry_later("Não é possível fazer isto agora.", "Nada foi alterado. Veja a página “Posso atender?”.")
     }
 }
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         let problem = match (&error, error.code().and_then(codes::find_code)) {
-            (Error::Unknown { .. }, _) => Self::new(
-                StatusCode::GATEWAY_TIMEOUT,
-                "A confirmação não chegou.",
-                "Pode ter sido gravado: confira antes de repetir.",
-            ),
+            (Error::Unknown { .. }, _) => Self::unknown_outcome("Pode ter sido gravado: confira antes de repetir."),
             _ if error.code().is_some_and(|code| ERASED_CODES.contains(&code)) => Self::new(
                 StatusCode::GONE,
                 "Os dados deste paciente foram eliminados, ou estão ocultos até uma decisão.",
                 "Nada foi alterado. Se a pessoa voltou à clínica, ou se você tem dúvida, fale com o encarregado de dados.",
             ),
             _ if error.code() == Some(code::NEEDS_MAJORITY) => Self::needs_majority(),
-            _ if error.code() == Some(code::OUTBOX_FULL) => Self::new(
-                StatusCode::SERVICE_UNAVAILABLE,
+            _ if error.code() == Some(code::OUTBOX_FULL) => Self::retry_later(
                 "O computador da unidade não conseguiu guardar mais isto.",
                 "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel, não apague fotos do aparelho e avise a TI.",
             ),
-            _ if error.code() == Some(code::CUT_OFF_TOO_LONG) => Self::new(
-                StatusCode::SERVICE_UNAVAILABLE,
+            _ if error.code() == Some(code::CUT_OFF_TOO_LONG) => Self::retry_later(
                 "A unidade está sem contato há tempo demais para continuar em modo provisório.",
                 "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel e ligue para a TI.",
             ),
@@ -104,7 +108,7 @@ impl From<Error> for Problem {
                 } else {
                     code.remedy(Lang::PtBr)
                 };
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, code.description(Lang::PtBr), fix)
+                Self::refused(code.description(Lang::PtBr), fix)
             }
             (Error::Refused(_) | Error::Denied(_), _) => Self::denied(),
             _ => Self::unavailable(),
@@ -129,5 +133,18 @@ fn as_sentence(text: &str) -> String {
     let mut rest = text.trim_end_matches('.').chars();
     rest.next().into_iter().flat_map(char::to_uppercase).chain(rest).chain(['.']).collect()
 }
+
+/// Fails with [`Problem::denied`] unless the person may do this.
+pub(crate) fn deny_unless(is_allowed: bool) -> Result<(), Problem> {
+    if is_allowed { Ok(()) } else { Err(Problem::denied()) }
+}
+
+/// Fails with [`Problem::invalid`] if the form's input is wrong.
+pub(crate) fn refuse_if(is_wrong: bool, what: &str) -> Result<(), Problem> {
+    if is_wrong { Err(Problem::invalid(what)) } else { Ok(()) }
+}
+
+/// The result of a change: the URL of the page that follows it.
+pub(crate) type NextUrl = Result<String, Problem>;
 
 pub(crate) type PageResult = Result<Response, Problem>;

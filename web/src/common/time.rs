@@ -1,6 +1,6 @@
 //! Days and times as people say them, in a unit's time zone.
 
-use crate::common::fields::FormFields;
+use crate::common::fields::{FieldName, FormFields};
 use crate::common::problem::Problem;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
@@ -80,9 +80,9 @@ impl Zone {
     /// "4 dez", or "4 dez 2024" in another year.
     pub(crate) fn format_short_day(&self, ms: i64) -> String {
         let day = self.day(ms);
-        let month: String = MONTHS[usize::from(day.month().unsigned_abs()) - 1].chars().take(3).collect();
+        let month = MONTHS[usize::from(day.month().unsigned_abs()) - 1];
         let year = if day.year() == self.today().year() { String::new() } else { format!(" {}", day.year()) };
-        format!("{} {month}{year}", day.day())
+        format!("{} {month:.3}{year}", day.day())
     }
 
     /// "4 dez, 10:00"
@@ -121,20 +121,11 @@ impl Zone {
 
     /// "terça, 22 de dezembro", with the year unless it is this one.
     pub(crate) fn long_date(&self, day: Date) -> String {
-        if day.year() == self.today().year() {
-            weekday_and_date(day)
-        } else {
-            format!("{} de {}", weekday_and_date(day), day.year())
-        }
+        if day.year() == self.today().year() { weekday_and_date(day) } else { date_with_year(day) }
     }
 
-    pub(crate) fn parse_fields_ms(
-        &self,
-        fields: &FormFields,
-        day: &'static str,
-        time: &'static str,
-    ) -> Result<i64, Problem> {
-        self.to_instant_ms(fields.parsed(day)?, fields.parsed(time)?)
+    pub(crate) fn parse_fields_ms(&self, form: &FormFields, day: FieldName, time: FieldName) -> Result<i64, Problem> {
+        self.to_instant_ms(form.parsed(day)?, form.parsed(time)?)
     }
 }
 
@@ -164,6 +155,11 @@ pub(crate) fn format_minute(minute: i64) -> String {
 /// "terça, 22 de dezembro"
 pub(crate) fn weekday_and_date(day: Date) -> String {
     format!("{} de {}", format_weekday_and_day(day), MONTHS[usize::from(day.month().unsigned_abs()) - 1])
+}
+
+/// "terça, 22 de dezembro de 2026"
+pub(crate) fn date_with_year(day: Date) -> String {
+    format!("{} de {}", weekday_and_date(day), day.year())
 }
 
 /// "terça, 22"

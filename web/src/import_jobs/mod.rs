@@ -14,7 +14,6 @@ pub(crate) use stage::{JobProgress, JobStage, JobStep};
 
 use crate::common::problem::Problem;
 use crate::upload::{UploadedFile, UploadedFiles};
-use axum::http::StatusCode;
 use plantao_client::Id;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -51,7 +50,7 @@ impl ImportJobs {
     pub(crate) fn try_permit(&self) -> Result<OwnedSemaphorePermit, Problem> {
         Arc::clone(&self.permits).try_acquire_owned().map_err(|_| {
             let what = "Este computador está ocupado com outras importações.";
-            Problem::new(StatusCode::SERVICE_UNAVAILABLE, what, "Tente de novo em alguns minutos.")
+            Problem::retry_later(what, "Tente de novo em alguns minutos.")
         })
     }
 
@@ -67,11 +66,7 @@ impl ImportJobs {
         let own = jobs.iter().position(|other| other.session == session);
         if own.is_some_and(|at| jobs[at].state().stage.is_confirmed()) {
             let what = "Você já tem uma importação em andamento.";
-            return Err(Problem::new(
-                StatusCode::CONFLICT,
-                what,
-                "Espere que ela termine e envie este arquivo de novo.",
-            ));
+            return Err(Problem::conflict(what, "Espere que ela termine e envie este arquivo de novo."));
         }
         let finished = || jobs.iter().position(|other| matches!(other.state().stage, JobStage::Done(_)));
         match own.or_else(|| finished().filter(|_| jobs.len() == JOBS_MAX)) {
@@ -80,7 +75,7 @@ impl ImportJobs {
                 let what = "Há muitas importações abertas neste computador.";
                 let fix =
                     "Nada foi importado. Peça aos colegas que concluam ou descartem as suas, ou tente em uma hora.";
-                return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, what, fix));
+                return Err(Problem::retry_later(what, fix));
             }
             None => {}
         }

@@ -46,11 +46,7 @@ struct LockScreen {
 pub(super) async fn show(State((lock, scheme)): State<(Arc<ServerLock>, Scheme)>, head: Parts) -> PageResult {
     let screen = LockScreen::new(&lock, scheme, &head);
     if !head.method.is_safe() {
-        let unsaved = Problem::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            "Isto não foi salvo.",
-            "Repita depois que o computador for desbloqueado.",
-        );
+        let unsaved = Problem::retry_later("Isto não foi salvo.", "Repita depois que o computador for desbloqueado.");
         return LockScreen { problem: Some(unsaved), stays_open: true, ..screen }.render_response();
     }
     if screen.phase == ServerLockState::Unlocked && head.uri.query() == Some("aberto") {
@@ -65,7 +61,6 @@ pub(super) async fn submit_unlock_code(
     body: Body,
 ) -> PageResult {
     let screen = LockScreen::new(&lock, scheme, &head);
-    let refusal = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     let problem = match check_unlock_code(&lock, &screen, &head, body).await {
         Ok(UnlockCodeResult::Right) if screen.phase == ServerLockState::Unlocked => {
             return LockScreen { is_code_correct: true, ..screen }.render_response();
@@ -77,9 +72,9 @@ pub(super) async fn submit_unlock_code(
             return Ok(Redirect::to(&format!("{UNLOCK_CODE_PATH}?aberto")).into_response());
         }
         Ok(UnlockCodeResult::Mistyped) => {
-            refusal("Há um erro de digitação.", "Confira cada grupo do código e digite de novo.")
+            Problem::refused("Há um erro de digitação.", "Confira cada grupo do código e digite de novo.")
         }
-        Ok(UnlockCodeResult::Foreign) => refusal(
+        Ok(UnlockCodeResult::Foreign) => Problem::refused(
             "Este não é o código de desbloqueio deste computador.",
             "Você digitou certo, mas isto é o código de outra unidade, um código antigo ou a chave de recuperação.",
         ),

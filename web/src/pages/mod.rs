@@ -16,12 +16,23 @@ pub(crate) mod shared;
 pub(crate) use account::sign_in::session_list_cookie;
 
 use crate::App;
+use agenda::{booking, calendar};
 use axum::Router;
 use axum::routing::MethodRouter;
-use shared::routing::{get, get_post, post};
+use shared::routing::{get, get_post, post, uncancellable};
 use std::sync::Arc;
 
 const SUPPORT_SCRIPT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/support.js"));
+
+const STYLE: &str = "text/css; charset=utf-8";
+const SCRIPT: &str = "text/javascript; charset=utf-8";
+
+/// Serves files of `web/assets` under their own names.
+macro_rules! asset_routes {
+    ($media_type:expr, $($name:literal),+) => {
+        Router::new()$(.route(concat!("/", $name), asset($media_type, include_str!(concat!("../../assets/", $name)))))+
+    };
+}
 
 /// Returns the routes without personal data, which are also served over plain HTTP.
 pub(crate) fn public_routes() -> Router<Arc<App>> {
@@ -29,32 +40,15 @@ pub(crate) fn public_routes() -> Router<Arc<App>> {
         .route("/", get(public::status::show))
         .route("/pulso", get(public::status::heartbeat))
         .route("/raiz.crt", get(public::status::download_root_certificate))
-        .route("/style.css", asset("text/css; charset=utf-8", include_str!("../../assets/style.css")))
-        .route("/agenda.css", asset("text/css; charset=utf-8", include_str!("../../assets/agenda.css")))
-        .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
-        .route("/support.js", asset("text/javascript; charset=utf-8", SUPPORT_SCRIPT))
-        .route("/banner.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/banner.js")))
-        .route("/silence.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/silence.js")))
-        .route("/patient.css", asset("text/css; charset=utf-8", include_str!("../../assets/patient.css")))
-        .route("/drafts.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/drafts.js")))
+        .route("/support.js", asset(SCRIPT, SUPPORT_SCRIPT))
         .route("/certificado", get(public::root_certificate::show))
         .route("/raiz.cer", get(public::root_certificate::serve_iphone_root_certificate))
-        .route("/files.css", asset("text/css; charset=utf-8", include_str!("../../assets/files.css")))
-        .route("/pending.css", asset("text/css; charset=utf-8", include_str!("../../assets/pending.css")))
-        .route("/import.css", asset("text/css; charset=utf-8", include_str!("../../assets/import.css")))
-        .route("/protection.css", asset("text/css; charset=utf-8", include_str!("../../assets/protection.css")))
-        .route("/privacy.css", asset("text/css; charset=utf-8", include_str!("../../assets/privacy.css")))
-        .route("/upload.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/upload.js")))
-        .route("/disk.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/disk.js")))
-        .route("/tab.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/tab.js")))
-        .route("/unsaved.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/unsaved.js")))
-        .route("/held.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/held.js")))
-        .route("/camera.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/camera.js")))
-        .route("/search.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/search.js")))
-        .route("/keys.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/keys.js")))
-        .route("/panel.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/panel.js")))
-        .route("/viewer.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/viewer.js")))
         .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
+        .merge(asset_routes!(STYLE, "style.css", "agenda.css", "patient.css", "files.css", "pending.css"))
+        .merge(asset_routes!(STYLE, "import.css", "protection.css", "privacy.css"))
+        .merge(asset_routes!(SCRIPT, "live.js", "banner.js", "silence.js", "drafts.js", "upload.js", "disk.js"))
+        .merge(asset_routes!(SCRIPT, "tab.js", "unsaved.js", "held.js", "camera.js", "search.js", "keys.js"))
+        .merge(asset_routes!(SCRIPT, "panel.js", "viewer.js"))
         .merge(crate::help::routes::<Arc<App>>())
 }
 
@@ -68,16 +62,10 @@ pub(crate) fn all_routes() -> Router<Arc<App>> {
         .route("/senha", get_post(account::password::form, account::password::save))
         .route("/presenca", get(public::status::answer_signed_in_heartbeat))
         .route("/convite/{token}", get_post(account::invitation::show_form, account::invitation::accept_invitation))
-        .route(
-            "/agenda",
-            get_post(agenda::calendar::show, shared::routing::uncancellable(agenda::calendar::undo_last_change)),
-        )
-        .route(
-            "/agendamento/cancelar",
-            get_post(agenda::booking::cancel::form, shared::routing::uncancellable(agenda::booking::cancel::save)),
-        )
-        .route("/agendamento", get_post(agenda::booking::form, shared::routing::uncancellable(agenda::booking::save)))
-        .route("/bloqueio", get_post(agenda::blocks::form, shared::routing::uncancellable(agenda::blocks::save)))
+        .route("/agenda", get_post(calendar::show, uncancellable(calendar::undo_last_change)))
+        .route("/agendamento/cancelar", get_post(booking::cancel::form, uncancellable(booking::cancel::save)))
+        .route("/agendamento", get_post(booking::form, uncancellable(booking::save)))
+        .route("/bloqueio", get_post(agenda::blocks::form, uncancellable(agenda::blocks::save)))
         .route("/desfazer", get_post(agenda::undo_day::plan, agenda::undo_day::apply))
         .route("/mudancas", get(agenda::changes::show))
         .route("/pendencias", get(agenda::pending::list))

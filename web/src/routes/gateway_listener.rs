@@ -11,7 +11,7 @@ use crate::cluster::view::own_node;
 use crate::common::problem::Problem;
 use crate::gateway::client::{GatewayClient, HomeServerState};
 use crate::gateway::{BrowserId, LastServerReport, WebAppAvailability, report_to_node, short_code};
-use crate::routes::service_worker::{TOKEN_HEADER, add_gateway_token, add_sessions_header, sessions_from_worker};
+use crate::routes::service_worker::Worker;
 use crate::server::cookies::{Cookie, cookie_prefix, read_cookie};
 use crate::server::listener::{ListenerCertificate, RemotePort};
 use crate::server::middleware;
@@ -65,37 +65,33 @@ const FRAME_ASSET_REQUESTS: [&str; 12] = [
     "GET /unsaved.js",
     "GET /search.js",
 ];
+/// The answer to a person who opens the gateway's address directly.
+const WRONG_ADDRESS: &str = "Este é o acesso de contingência do Plantão. Na clínica, use o endereço de sempre.\n";
+
 /// The host of unwrapped requests. No link may use it.
 const HOST: &str = "door.invalid";
 
+/// The value of [`OUTCOME_HEADER`] for a request that was not executed.
+type Refusal = &'static str;
+
 fn routes(app: &Arc<App>) -> Router {
     let no_unlock_code = async || {
-        Problem::new(
-            StatusCode::FORBIDDEN,
-            "O código de desbloqueio só vale no computador da própria unidade.",
-            "Abra este endereço em uma janela anônima, dentro da clínica.",
-        )
+        let fix = "Abra este endereço em uma janela anônima, dentro da clínica.";
+        Problem::new(StatusCode::FORBIDDEN, "O código de desbloqueio só vale no computador da própria unidade.", fix)
     };
-    let (app, pages) = (
-        Arc::clone(app),
-        middleware::https_router(pages::all_routes().route(server::UNLOCK_CODE_PATH, any(no_unlock_code)), app),
-    );
+    let pages = middleware::https_router(pages::all_routes().route(server::UNLOCK_CODE_PATH, any(no_unlock_code)), app);
+    let app = Arc::clone(app);
     fhir::routes(&app).fallback(async move |request: Request| {
         let mut response = match *request.method() {
             Method::OPTIONS => StatusCode::NO_CONTENT.into_response(),
             Method::POST => {
                 let location = locate_client(&app, request.extensions().get().copied()).await;
-                handle_wrapped_request(&app, pages, request, &location).await.unwrap_or_else(refusal_response)
+                handle_wrapped(&app, pages, request, &location).await.unwrap_or_else(refusal_response)
             }
-            _ => (
-                StatusCode::NOT_FOUND,
-                "Este é o acesso de contingência do Plantão. Na clínica, use o endereço de sempre.\n",
-            )
-                .into_response(),
+            _ => (StatusCode::NOT_FOUND, WRONG_ADDRESS).into_response(),
         };
-        response
-            .headers_mut()
-            .extend(CORS.map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value))));
+        let cors = CORS.map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value)));
+        response.headers_mut().extend(cors);
         response
     })
 }
@@ -103,36 +99,24 @@ fn routes(app: &Arc<App>) -> Router {
 /// Asks the node where the visitor connects from. Returns an empty location if the node does not answer.
 async fn locate_client(app: &App, port: Option<RemotePort>) -> Location {
     let node = own_node(&app.cluster_view.borrow(), ADMISSION_TIME_MAX);
-    node.locate_visitor(LocateVisitorRequest { port: port.map_or(0, |RemotePort(port)| port.into()) })
-        .await
-        .unwrap_or_default()
+    let request = LocateVisitorRequest { port: port.map_or(0, |RemotePort(port)| port.into()) };
+    node.locate_visitor(request).await.unwrap_or_default()
 }
 
 /// Builds the response for a request that was not executed.
-fn refusal_response(outcome: &'static str) -> Response {
-    (
-        if outcome == "wait" { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN },
-        [(OUTCOME_HEADER, outcome)],
-    )
-        .into_response()
+fn refusal_response(outcome: Refusal) -> Response {
+    let status = if outcome == "wait" { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN };
+    (status, [(OUTCOME_HEADER, outcome)]).into_response()
 }
 
-async fn handle_wrapped_request(
-    app: &App,
-    pages: Router,
-    request: Request,
-    location: &Location,
-) -> Result<Response, &'static str> {
-    let (open, browser) = app.gateway.enabled().zip(BrowserId::from_headers(request.headers())).ok_or("unknown")?;
-    let token_session = request.headers().get(TOKEN_HEADER).and_then(|gateway_token| {
-        open.token_key.decrypt_token(browser, gateway_token.as_bytes(), app.gateway.now_ms())
-    });
+async fn handle_wrapped(app: &App, pages: Router, request: Request, from: &Location) -> Result<Response, Refusal> {
+    let worker = Worker::from_headers(app, request.headers()).ok_or("unknown")?;
+    let browser = worker.browser;
+    let token_session = worker.token_session(request.headers());
     let token = token_session.as_ref().map(|(_, unlocked)| unlocked.token.clone()).unwrap_or_default();
-    let is_of_frame = request
-        .headers()
-        .get("plantao-request")
-        .is_some_and(|request_headers| FRAME_ASSET_REQUESTS.iter().any(|one| request_headers == one));
-    let (gateway_client, token_session) = match admit_browser(app, browser, token, request.headers(), location).await {
+    let wrapped = request.headers().get("plantao-request");
+    let is_of_frame = wrapped.is_some_and(|line| FRAME_ASSET_REQUESTS.iter().any(|one| line == one));
+    let (gateway_client, token_session) = match admit_browser(app, browser, token, request.headers(), from).await {
         Err("suspended") if is_of_frame => (GatewayClient::default(), None),
         admitted => (admitted?, token_session),
     };
@@ -140,7 +124,7 @@ async fn handle_wrapped_request(
         app.unlocked_sessions.adopt_from_gateway(&ticket, unlocked);
         ticket
     });
-    let people = sessions_from_worker(app, &open, browser, request.headers());
+    let people = worker.sessions(request.headers());
     let [ticket_prefix, people_prefix] =
         [Cookie::Ticket, Cookie::People].map(|cookie| cookie_prefix(&app.options, cookie));
     let cookies = format!("{ticket_prefix}{ticket}; {people_prefix}{people}");
@@ -154,8 +138,8 @@ async fn handle_wrapped_request(
     headers.get_all("set-cookie").iter().for_each(|line| _ = set.append("cookie", line.clone()));
     set.append("cookie", cookies);
     headers.remove("set-cookie");
-    add_gateway_token(app, &open, browser, read_cookie(&set, &app.options, Cookie::Ticket), headers);
-    add_sessions_header(app, &open, browser, read_cookie(&set, &app.options, Cookie::People), headers);
+    worker.add_gateway_token(read_cookie(&set, &app.options, Cookie::Ticket), headers);
+    worker.add_sessions_header(read_cookie(&set, &app.options, Cookie::People), headers);
     headers.extend(away);
     headers.insert(OUTCOME_HEADER, HeaderValue::from_static("served"));
     Ok(response)
@@ -167,7 +151,7 @@ async fn admit_browser(
     token: String,
     headers: &HeaderMap,
     location: &Location,
-) -> Result<GatewayClient, &'static str> {
+) -> Result<GatewayClient, Refusal> {
     let cluster_view = app.cluster_view.borrow().clone();
     if app.gateway.availability(&cluster_view) != WebAppAvailability::Works {
         return Err("wait");
@@ -179,6 +163,7 @@ async fn admit_browser(
     let answer = own_node(&cluster_view, ADMISSION_TIME_MAX).admit_browser(request).await.or(Err("wait"))?;
     let is_away = !location.beside_node_ids.contains(&answer.node_id);
     let report = LastServerReport::from_headers(headers);
+    let report = if is_away { report.without_saw_stop() } else { report };
     match answer.admission() {
         Admission::Unspecified => Err("unknown"),
         Admission::NotNeeded => Err("not-needed"),
@@ -187,9 +172,7 @@ async fn admit_browser(
             needs_code: admission == Admission::PageMoved && is_away,
             is_away,
             browser: browser.id(),
-            last_heard: app
-                .gateway
-                .last_heard(answer.node_name, if is_away { report.without_saw_stop() } else { report }),
+            last_heard: app.gateway.last_heard(answer.node_name, report),
             unit: answer.unit,
             code: short_code(&browser.id()),
             origin: headers.get("origin").and_then(|origin| origin.to_str().ok()).unwrap_or_default().to_owned(),
@@ -206,22 +189,13 @@ async fn admit_browser(
 }
 
 /// Builds the inner request from scratch, so that the visitor cannot forge an internal header.
-fn unwrap_request(
-    request: Request,
-    browser: BrowserId,
-    cookies: HeaderValue,
-    gateway_client: GatewayClient,
-) -> Option<Request> {
-    let (head, body) = request.into_parts();
-    let (method, path) = head
-        .headers
-        .get("plantao-request")?
-        .to_str()
-        .ok()?
-        .split_once(' ')
-        .filter(|(_, path)| path.starts_with('/'))?;
+fn unwrap_request(outer: Request, browser: BrowserId, cookies: HeaderValue, client: GatewayClient) -> Option<Request> {
+    let (head, body) = outer.into_parts();
+    let line = head.headers.get("plantao-request")?.to_str().ok()?;
+    let (method, path) = line.split_once(' ').filter(|(_, path)| path.starts_with('/'))?;
     // A synthetic address gives each browser its own limit of password attempts, even if browsers share an IP address.
     let address = Ipv6Addr::from(*browser.to_bytes().first_chunk::<16>()?).into();
+    let side = if client.needs_code { NetworkSide::Outside } else { NetworkSide::Inside };
     let mut inner = Request::builder()
         .method(method)
         .uri(path)
@@ -229,11 +203,8 @@ fn unwrap_request(
         .header("origin", format!("https://{HOST}"))
         .header("cookie", cookies)
         .header(REDIRECT_AS_HEADER, "1")
-        .extension(ConnectionPeer {
-            address,
-            side: if gateway_client.needs_code { NetworkSide::Outside } else { NetworkSide::Inside },
-        })
-        .extension(gateway_client);
+        .extension(ConnectionPeer { address, side })
+        .extension(client);
     for (name, value) in FORWARDED_HEADERS.iter().filter_map(|name| Some((*name, head.headers.get(*name)?))) {
         inner = inner.header(name, value);
     }

@@ -48,9 +48,6 @@ async fn redirect_bookmark_to_https(State(app): State<Arc<App>>, request: Reques
         return next.run(request).await;
     }
     let origin = app.options.origin(authority(request.uri(), headers));
-    (
-        [("cache-control", format!("private, max-age={KNOWN_BROWSER_SECONDS}"))],
-        Redirect::permanent(&format!("{origin}/")),
-    )
-        .into_response()
+    let caching = [("cache-control", format!("private, max-age={KNOWN_BROWSER_SECONDS}"))];
+    (caching, Redirect::permanent(&format!("{origin}/"))).into_response()
 }

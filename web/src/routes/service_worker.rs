@@ -12,6 +12,7 @@ use crate::server::cookies::{Cookie, read_cookie};
 use crate::server::middleware;
 use crate::server::middleware::is_outside;
 use crate::server::networks::ConnectionPeer;
+use crate::server::unlocked::UnlockedSession;
 use crate::session::browser_request::BrowserRequest;
 use crate::{App, pages};
 use axum::Router;
@@ -24,10 +25,17 @@ use plantao_proto::public::v1::NoteBrowserRequest;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub(super) const TOKEN_HEADER: &str = "plantao-pass";
+const TOKEN_HEADER: &str = "plantao-pass";
 const PEOPLE_HEADER: &str = "plantao-people";
 const SCRIPT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/door.js"));
 const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// The service worker that sent a request while the gateway is enabled.
+pub(super) struct Worker<'a> {
+    app: &'a App,
+    open: Arc<EnabledGateway>,
+    pub(super) browser: BrowserId,
+}
 
 /// Returns the pages of the HTTPS listener. `unlock_code_routes` are never served through the gateway.
 pub(super) fn routes(app: &Arc<App>, unlock_code_routes: Router<Arc<App>>) -> Router {
@@ -56,11 +64,9 @@ async fn serve_worker_script(http: BrowserRequest) -> PageResult {
 /// when the server stopped, so the gateway token replaces that session. Without a gateway token, the browser is locked.
 async fn fail_back(http: BrowserRequest) -> Response {
     let (app, headers) = (&http.app, &http.head.headers);
-    let known = app.gateway.enabled().filter(|_| !http.is_outside()).zip(BrowserId::from_headers(headers));
-    let token_session = (known.as_ref()).and_then(|(open, browser)| {
-        open.token_key.decrypt_token(*browser, headers.get(TOKEN_HEADER)?.as_bytes(), app.gateway.now_ms())
-    });
-    let people = known.map(|(open, browser)| sessions_from_worker(app, &open, browser, headers)).unwrap_or_default();
+    let worker = Worker::from_headers(app, headers).filter(|_| !http.is_outside());
+    let token_session = worker.as_ref().and_then(|worker| worker.token_session(headers));
+    let people = worker.map(|worker| worker.sessions(headers)).unwrap_or_default();
     let tokens = token_session.iter().map(|(_, unlocked)| unlocked.token.as_str()).chain(people.split_terminator('|'));
     let sessions = pages::session_list_cookie(&http, tokens);
     let former = http.cookie(Cookie::Ticket);
@@ -81,9 +87,7 @@ async fn add_worker_headers(State(app): State<Arc<App>>, request: Request, next:
         request.extensions().get::<ConnectionPeer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
     app.address.record_request_host(middleware::authority(request.uri(), request.headers()));
     let request_headers = is_inside.then(|| request.headers().clone());
-    if let Some(at_ms) =
-        request_headers.as_ref().and_then(|request_headers| parse_header(request_headers, "plantao-door-at"))
-    {
+    if let Some(at_ms) = request_headers.as_ref().and_then(|headers| parse_header(headers, "plantao-door-at")) {
         app.gateway.record_gateway_save(at_ms);
     }
     let mut response = next.run(request).await;
@@ -100,14 +104,13 @@ async fn add_worker_headers(State(app): State<Arc<App>>, request: Request, next:
         headers.extend(app.gateway.configuration_id().map(|mark| (HeaderName::from_static("plantao-mark"), mark)));
         devices::track_device(&app, &request_headers, headers);
     }
-    if let Some((open, browser)) = app.gateway.enabled().zip(BrowserId::from_headers(&request_headers)) {
+    if let Some(worker) = Worker::from_headers(&app, &request_headers) {
         let ticket = read_cookie(&request_headers, &app.options, Cookie::Ticket);
-        add_sessions_header(&app, &open, browser, read_cookie(&request_headers, &app.options, Cookie::People), headers);
-        if add_gateway_token(&app, &open, browser, ticket, headers)
-            && service == WebAppAvailability::Works
-            && reaches_gateway(&request_headers)
-        {
-            register_browser(&app, open.token_key.report_id(browser), browser, ticket, &request_headers);
+        worker.add_sessions_header(read_cookie(&request_headers, &app.options, Cookie::People), headers);
+        let has_token = worker.add_gateway_token(ticket, headers);
+        if has_token && service == WebAppAvailability::Works && reaches_gateway(&request_headers) {
+            let mark = worker.open.token_key.report_id(worker.browser);
+            register_browser(&app, mark, worker.browser, ticket, &request_headers);
             if let Some((name, line)) = middleware::known_browser_cookie(&app.options) {
                 headers.append(name, line);
             }
@@ -125,63 +128,49 @@ const fn header_value(service: WebAppAvailability) -> &'static str {
     }
 }
 
-/// Adds a gateway token to `headers` if the session is unlocked, and returns whether it did.
-pub(super) fn add_gateway_token(
-    app: &App,
-    open: &EnabledGateway,
-    browser: BrowserId,
-    ticket: &str,
-    headers: &mut HeaderMap,
-) -> bool {
-    let gateway_token = app
-        .unlocked_sessions
-        .get(ticket)
-        .and_then(|unlocked| open.token_key.encrypt_token(browser, ticket, &unlocked, app.gateway.now_ms()));
-    let Some(gateway_token) = gateway_token.and_then(|gateway_token| HeaderValue::try_from(gateway_token).ok()) else {
-        return false;
-    };
-    headers.insert(TOKEN_HEADER, gateway_token);
-    true
-}
-
-/// Gives the service worker the encrypted [`Cookie::People`], so that a locked page can be unlocked here or at the gateway.
-pub(super) fn add_sessions_header(
-    app: &App,
-    open: &EnabledGateway,
-    browser: BrowserId,
-    cookie: &str,
-    headers: &mut HeaderMap,
-) {
-    let sealed = open.token_key.encrypt_sessions(browser, cookie, app.gateway.now_ms());
-    if let Some(sealed) = sealed.and_then(|sealed| HeaderValue::try_from(sealed).ok()) {
-        headers.insert(PEOPLE_HEADER, sealed);
+impl<'a> Worker<'a> {
+    pub(super) fn from_headers(app: &'a App, request_headers: &HeaderMap) -> Option<Self> {
+        Some(Self { app, open: app.gateway.enabled()?, browser: BrowserId::from_headers(request_headers)? })
     }
-}
 
-/// Returns the value of `Cookie::People` that the service worker sent back, or an empty string if it is missing or expired.
-pub(super) fn sessions_from_worker(
-    app: &App,
-    open: &EnabledGateway,
-    browser: BrowserId,
-    request_headers: &HeaderMap,
-) -> String {
-    let opened =
-        |sealed: &HeaderValue| open.token_key.decrypt_sessions(browser, sealed.as_bytes(), app.gateway.now_ms());
-    request_headers.get(PEOPLE_HEADER).and_then(opened).unwrap_or_default()
+    /// Returns the ticket and the session in the request's gateway token.
+    pub(super) fn token_session(&self, request_headers: &HeaderMap) -> Option<(String, UnlockedSession)> {
+        let gateway_token = request_headers.get(TOKEN_HEADER)?.as_bytes();
+        self.open.token_key.decrypt_token(self.browser, gateway_token, self.app.gateway.now_ms())
+    }
+
+    /// Adds a gateway token to `headers` if the session is unlocked, and returns whether it did.
+    pub(super) fn add_gateway_token(&self, ticket: &str, headers: &mut HeaderMap) -> bool {
+        let Some(unlocked) = self.app.unlocked_sessions.get(ticket) else { return false };
+        let token = self.open.token_key.encrypt_token(self.browser, ticket, &unlocked, self.app.gateway.now_ms());
+        let Some(token) = token.and_then(|token| HeaderValue::try_from(token).ok()) else { return false };
+        headers.insert(TOKEN_HEADER, token);
+        true
+    }
+
+    /// Gives the service worker the encrypted [`Cookie::People`], so that a locked page can be unlocked here or at the gateway.
+    pub(super) fn add_sessions_header(&self, cookie: &str, headers: &mut HeaderMap) {
+        let sealed = self.open.token_key.encrypt_sessions(self.browser, cookie, self.app.gateway.now_ms());
+        if let Some(sealed) = sealed.and_then(|sealed| HeaderValue::try_from(sealed).ok()) {
+            headers.insert(PEOPLE_HEADER, sealed);
+        }
+    }
+
+    /// Returns the value of `Cookie::People` that the service worker sent back, or an empty string if it is missing or expired.
+    pub(super) fn sessions(&self, request_headers: &HeaderMap) -> String {
+        let Some(sealed) = request_headers.get(PEOPLE_HEADER) else { return String::new() };
+        let now_ms = self.app.gateway.now_ms();
+        self.open.token_key.decrypt_sessions(self.browser, sealed.as_bytes(), now_ms).unwrap_or_default()
+    }
 }
 
 /// Registers the browser with the node once per sign-in, so a browser that a manager removed stays unknown until the next.
 fn register_browser(app: &Arc<App>, mark: [u8; 32], browser: BrowserId, ticket: &str, request_headers: &HeaderMap) {
-    let Some(unlocked) = app.unlocked_sessions.get(ticket).filter(|unlocked| unlocked.reported_for != Some(mark))
-    else {
-        return;
-    };
+    let unreported = app.unlocked_sessions.get(ticket).filter(|unlocked| unlocked.reported_for != Some(mark));
+    let Some(unlocked) = unreported else { return };
     app.unlocked_sessions.set_reported_for(ticket, Some(mark));
-    let request = NoteBrowserRequest {
-        browser: browser.id(),
-        token: unlocked.token,
-        kind: browser::describe_user_agent(request_headers),
-    };
+    let kind = browser::describe_user_agent(request_headers);
+    let request = NoteBrowserRequest { browser: browser.id(), token: unlocked.token, kind };
     let app = Arc::clone(app);
     let ticket = ticket.to_owned();
     tokio::spawn(async move {

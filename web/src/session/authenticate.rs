@@ -10,6 +10,7 @@ use crate::session::menu::{blocked_bookings, copy_tasks, handover_tasks, import_
 use crate::session::staff_request::{RELOAD_FIELD, StaffRequest, works_in_a_unit};
 use axum::extract::{FromRequest, Request};
 use axum::response::{IntoResponse, Redirect, Response};
+use form_urlencoded::byte_serialize;
 use plantao_client::Error;
 use plantao_client::services::ActingPerson;
 use plantao_proto::public::v1::SessionUnit;
@@ -29,21 +30,15 @@ impl FromRequest<Arc<App>> for StaffRequest {
             return Err(Redirect::to("/").into_response());
         }
         // A POST is not redirected, so that the form comes back with the person's input.
-        if http.cluster_view.is_provisional_deadline_past()
-            && http.head.method.is_safe()
-            && http.head.uri.path() != "/agenda"
-        {
+        let opens_other_page = http.head.method.is_safe() && http.head.uri.path() != "/agenda";
+        if opens_other_page && http.cluster_view.is_provisional_deadline_past() {
             return Err(Redirect::to("/agenda").into_response());
         }
         // Only the agenda reopens after the sign-in, because the next person must not land in the previous person's chart.
-        let return_url =
-            http.head.uri.path_and_query().filter(|url| url.path() == "/agenda").map_or("", |url| url.as_str());
-        let sign_in =
-            format!("/entrar?volta={}", form_urlencoded::byte_serialize(return_url.as_bytes()).collect::<String>());
-        Self::authenticate(http)
-            .await
-            .map_err(|error| Problem::from(error).into_response())?
-            .ok_or_else(|| Redirect::to(&sign_in).into_response())
+        let agenda = http.head.uri.path_and_query().filter(|url| url.path() == "/agenda");
+        let return_url: String = byte_serialize(agenda.map_or("", |url| url.as_str()).as_bytes()).collect();
+        let req = Self::authenticate(http).await.map_err(|error| Problem::from(error).into_response())?;
+        req.ok_or_else(|| Redirect::to(&format!("/entrar?volta={return_url}")).into_response())
     }
 }
 
@@ -52,9 +47,8 @@ impl StaffRequest {
     pub(crate) async fn authenticate(http: BrowserRequest) -> Result<Option<Self>, Error> {
         let Some(unlocked) = http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)) else { return Ok(None) };
         let session = match http.fetch_session(&unlocked.token).await {
-            Ok(session) => session,
             Err(error) if error.code() == Some(code::NO_SESSION) => return Ok(None),
-            Err(error) => return Err(error),
+            session => session?,
         };
         if !session.has_second_factor && http.is_outside() {
             return Ok(None);
@@ -66,10 +60,9 @@ impl StaffRequest {
         if !http.head.headers.contains_key(BACKGROUND_HEADER) && !http.fields.has(RELOAD_FIELD) {
             http.app.unlocked_sessions.touch(http.cookie(Cookie::Ticket), &unit.slug);
         }
-        let client = http.cluster_view.client().acting_for(&ActingPerson::Session {
-            token: &unlocked.token,
-            unit: if works_in_a_unit(&person) { &unit.slug } else { "" },
-        })?;
+        let acting_unit = if works_in_a_unit(&person) { &unit.slug } else { "" };
+        let acting = ActingPerson::Session { token: &unlocked.token, unit: acting_unit };
+        let client = http.cluster_view.client().acting_for(&acting)?;
         let mut req = Self {
             zone: Zone::from_name(&unit.time_zone),
             http,
@@ -107,11 +100,6 @@ fn choose_unit(http: &BrowserRequest, units: &[SessionUnit], last_used: &str) ->
     // A retired unit opens only if the request names it.
     let find_active = |slug: &str| find(slug).filter(|unit| unit.retired_ms == 0);
     let overdue = units.iter().find(|unit| http.cluster_view.outbox_of(&unit.id).is_some_and(|outbox| outbox.overdue));
-    overdue
-        .or_else(|| find(http.fields.get("unidade")))
-        .or_else(|| find_active(last_used))
-        .or_else(|| find_active(http.home_unit()))
-        .or(units.first())
-        .cloned()
-        .unwrap_or_default()
+    let chosen = overdue.or_else(|| find(http.fields.get("unidade"))).or_else(|| find_active(last_used));
+    chosen.or_else(|| find_active(http.home_unit())).or(units.first()).cloned().unwrap_or_default()
 }

@@ -33,7 +33,7 @@ pub(crate) struct Banner {
 #[derive(Template)]
 #[template(path = "notice.html")]
 pub(crate) struct Notice {
-    topic: NoticeTopic,
+    topic: Topic,
     tone: &'static str,
     title: String,
     step: String,
@@ -43,7 +43,7 @@ pub(crate) struct Notice {
 
 /// The subject of a notice. Variants are ordered by importance, the most important first.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum NoticeTopic {
+enum Topic {
     SessionLocked,
     SessionIdle,
     SaveUnknown,
@@ -83,10 +83,9 @@ impl Banner {
         let cause = if missing_work.is_some() { "Sem contato com a rede" } else { cluster_view.outage_cause() };
         match (req.service_state(), http.gateway_client(), cluster_view.outbox_of(&req.unit.id)) {
             (ServiceState::Works, Some(gateway_client), _) => notices.push(Notice::gateway_notice(gateway_client)),
-            (ServiceState::Works, None, outbox) => {
-                notices.extend(
-                    outbox.and_then(|outbox| Notice::outage_ended_notice(outbox, req.unit.pending, zone, now_ms)),
-                );
+            (ServiceState::Works, None, None) => {}
+            (ServiceState::Works, None, Some(outbox)) => {
+                notices.extend(Notice::outage_ended_notice(outbox, req.unit.pending, zone, now_ms));
             }
             (ServiceState::Provisional, None, Some(outbox)) => {
                 notices.push(Notice::provisional_notice(outbox, cause, zone));
@@ -98,18 +97,18 @@ impl Banner {
         notices.extend(Notice::clock_notice(cluster_view));
         if cluster_view.works_fully() && http.app.gateway.is_unready(http.cookie(Cookie::Device)) {
             let link = Some(("/", "Ver o que falta".to_owned()));
-            notices.push(Notice { link, ..Notice::new(NoticeTopic::GatewayUnready, "mute", CANNOT_SWITCH, "") });
+            notices.push(Notice { link, ..Notice::new(Topic::GatewayUnready, "mute", CANNOT_SWITCH, "") });
         }
         if !req.agenda_gaps.is_empty() {
             let why = req.agenda_gaps.join(" ");
-            notices.push(Notice::new(NoticeTopic::AgendaGaps, "warn", "Esta agenda pode estar incompleta.", &why));
+            notices.push(Notice::new(Topic::AgendaGaps, "warn", "Esta agenda pode estar incompleta.", &why));
         }
         notices.sort_by_key(|notice| notice.topic.rank());
         Self { shown: notices, dormant }
     }
 }
 
-impl NoticeTopic {
+impl Topic {
     const fn rank(self) -> u8 {
         self as u8
     }
@@ -144,7 +143,7 @@ impl NoticeTopic {
 }
 
 impl Notice {
-    fn new(topic: NoticeTopic, tone: &'static str, title: &str, step: &str) -> Self {
+    fn new(topic: Topic, tone: &'static str, title: &str, step: &str) -> Self {
         Self { topic, tone, title: title.to_owned(), step: step.to_owned(), link: None }
     }
 
@@ -153,40 +152,31 @@ impl Notice {
         const UNSENT: &str = "Isto não foi enviado: o computador da unidade não atende.";
         let call_it = format!("{KEEP_TAB} {}", if contact.is_empty() { "Ligue para a TI." } else { contact });
         let plain = "Ele não guarda rascunhos, não atualiza a tela e não continua por outra unidade.";
+        let locked = "Página bloqueada. O seu texto reaparece quando o computador da unidade voltar.";
         let all = [
+            (Topic::SessionLocked, "bad", locked, KEEP_TAB),
             (
-                NoticeTopic::SessionLocked,
-                "bad",
-                "Página bloqueada. O seu texto reaparece quando o computador da unidade voltar.",
-                KEEP_TAB,
-            ),
-            (
-                NoticeTopic::SessionIdle,
+                Topic::SessionIdle,
                 "warn",
                 "Esta página será bloqueada em menos de um minuto.",
                 "Clique nela para continuar.",
             ),
             (
-                NoticeTopic::SaveUnknown,
+                Topic::SaveUnknown,
                 "warn",
                 "A confirmação não chegou.",
                 "Pode ter sido gravado: confira antes de repetir.",
             ),
-            (NoticeTopic::SaveUnsent, "bad", UNSENT, KEEP_TAB),
-            (NoticeTopic::ServerLocked, "bad", "O computador desta unidade está trancado.", KEEP_TAB),
+            (Topic::SaveUnsent, "bad", UNSENT, KEEP_TAB),
+            (Topic::ServerLocked, "bad", "O computador desta unidade está trancado.", KEEP_TAB),
             // The text is empty, because only the service worker knows why the gateway refused.
-            (NoticeTopic::GatewayRefuses, "bad", "", ""),
-            (NoticeTopic::ClickUnsent, "bad", UNSENT, KEEP_TAB),
-            (NoticeTopic::Silent, "bad", "Sem informação: o computador da unidade não responde.", &call_it),
-            (NoticeTopic::Down, "bad", "O sistema desta unidade não funciona. Anote em papel.", &call_it),
-            (
-                NoticeTopic::SaveAgain,
-                "warn",
-                "Isto ainda não foi salvo.",
-                "A página voltou a responder. Envie de novo.",
-            ),
-            (NoticeTopic::NoScripts, "mute", "Este navegador é antigo. Atualize-o, ou use outro.", plain),
-            (NoticeTopic::NoWorker, "mute", CANNOT_SWITCH, UPDATE_BROWSER),
+            (Topic::GatewayRefuses, "bad", "", ""),
+            (Topic::ClickUnsent, "bad", UNSENT, KEEP_TAB),
+            (Topic::Silent, "bad", "Sem informação: o computador da unidade não responde.", &call_it),
+            (Topic::Down, "bad", "O sistema desta unidade não funciona. Anote em papel.", &call_it),
+            (Topic::SaveAgain, "warn", "Isto ainda não foi salvo.", "A página voltou a responder. Envie de novo."),
+            (Topic::NoScripts, "mute", "Este navegador é antigo. Atualize-o, ou use outro.", plain),
+            (Topic::NoWorker, "mute", CANNOT_SWITCH, UPDATE_BROWSER),
         ];
         all.map(|(topic, tone, title, step)| Self::new(topic, tone, title, step)).into()
     }
@@ -202,30 +192,18 @@ impl Notice {
             HomeServerState::Replaced => ("foi trocado", "Peça à TI o certificado do computador novo."),
             HomeServerState::Rehearsing => {
                 let step = "Tudo o que você fizer vale de verdade. Em poucos minutos a página volta sozinha.";
-                return Self::new(
-                    NoticeTopic::Gateway,
-                    "booked",
-                    "Ensaio: você está trabalhando por meio de outra unidade.",
-                    step,
-                );
+                let title = "Ensaio: você está trabalhando por meio de outra unidade.";
+                return Self::new(Topic::Gateway, "booked", title, step);
             }
         };
-        let (topic, tone, how, step) =
-            match (gateway_client.last_heard.warning(), gateway_client.missing_work_warning()) {
-                (Some(missing), _) => (
-                    NoticeTopic::StrandedWork,
-                    "bad",
-                    ", com cuidado",
-                    format!("{missing} Confirme horários e alergias."),
-                ),
-                (None, Some(doubt)) => (NoticeTopic::Gateway, "warn", " trabalhando", format!("{doubt} {next}")),
-                (None, None) => (
-                    NoticeTopic::Gateway,
-                    "booked",
-                    " trabalhando",
-                    format!("Você está usando outra unidade, pela internet. {next}"),
-                ),
-            };
+        let (topic, tone, step) = match (gateway_client.last_heard.warning(), gateway_client.missing_work_warning()) {
+            (Some(missing), _) => (Topic::StrandedWork, "bad", format!("{missing} Confirme horários e alergias.")),
+            (None, Some(doubt)) => (Topic::Gateway, "warn", format!("{doubt} {next}")),
+            (None, None) => {
+                (Topic::Gateway, "booked", format!("Você está usando outra unidade, pela internet. {next}"))
+            }
+        };
+        let how = if topic == Topic::StrandedWork { ", com cuidado" } else { " trabalhando" };
         let link = (gateway_client.home_server == HomeServerState::Locked)
             .then(|| (server::UNLOCK_CODE_PATH, "Desbloquear com o código".to_owned()));
         Self { topic, tone, title: format!("O computador desta unidade {what}. Pode continuar{how}."), step, link }
@@ -234,18 +212,15 @@ impl Notice {
     fn missing_work_notice(missing_work: MissingWork, title: &str) -> Self {
         let step = "Isso aparece quando a conexão voltar. Até lá, confirme horários e alergias com cada paciente.";
         match missing_work {
-            MissingWork::Certainly => Self::new(NoticeTopic::WorkElsewhere, "bad", title, step),
-            MissingWork::Possibly => Self::new(NoticeTopic::PerhapsElsewhere, "warn", title, step),
+            MissingWork::Certainly => Self::new(Topic::WorkElsewhere, "bad", title, step),
+            MissingWork::Possibly => Self::new(Topic::PerhapsElsewhere, "warn", title, step),
         }
     }
 
     fn clock_notice(cluster_view: &ClusterView) -> Option<Self> {
         let (what, step) = cluster_view.wrong_date_warning().split_once(". ")?;
-        let topic = if time::is_clock_behind() && !cluster_view.works_fully() {
-            NoticeTopic::WrongDay
-        } else {
-            NoticeTopic::Clock
-        };
+        let shows_wrong_day = time::is_clock_behind() && !cluster_view.works_fully();
+        let topic = if shows_wrong_day { Topic::WrongDay } else { Topic::Clock };
         Some(Self::new(topic, "warn", &format!("{what}."), step))
     }
 
@@ -257,16 +232,14 @@ impl Notice {
         };
         let since = zone.format_time_or_datetime(outbox.cut_off_since_ms);
         let title = format!("Pode trabalhar, em modo provisório. {cause} desde {since}.");
-        Self::new(NoticeTopic::Provisional, "warn", &title, &format!("{saved}. {}", provisional_deadline(outbox).1))
+        Self::new(Topic::Provisional, "warn", &title, &format!("{saved}. {}", provisional_deadline(outbox).1))
     }
 
     fn provisional_deadline_notice(outbox: &OutboxCondition, now_ms: i64) -> Option<Self> {
         let (end_ms, title) = provisional_deadline(outbox);
         let link = extension_link(outbox).filter(|_| outbox.full_ms == 0);
-        (end_ms - now_ms < END_IS_NEAR_MS).then(|| Self {
-            link,
-            ..Self::new(NoticeTopic::ProvisionalEnds, "warn", &title, "Imprima a agenda e avise a TI.")
-        })
+        let notice = || Self::new(Topic::ProvisionalEnds, "warn", &title, "Imprima a agenda e avise a TI.");
+        (end_ms - now_ms < END_IS_NEAR_MS).then(|| Self { link, ..notice() })
     }
 
     /// `pending` counts the items that this person can resolve.
@@ -281,7 +254,7 @@ impl Notice {
         if waiting > 0 {
             let left = if waiting == 1 { "Falta 1".to_owned() } else { format!("Faltam {waiting}") };
             let text = format!("Enviando as alterações salvas nesta unidade. {left}. Pode continuar trabalhando.");
-            return Some(Self::new(NoticeTopic::OutageEnded, "booked", &title, &text));
+            return Some(Self::new(Topic::OutageEnded, "booked", &title, &text));
         }
         if total == 0 || now_ms - outbox.back_ms > OUTAGE_END_SHOWN_MS {
             return None;
@@ -300,7 +273,7 @@ impl Notice {
             1 => Some(("/pendencias", "Uma pendência precisa de você.".to_owned())),
             count => Some(("/pendencias", format!("{count} pendências precisam de você."))),
         };
-        Some(Self { link, ..Self::new(NoticeTopic::OutageEnded, "good", &title, &text) })
+        Some(Self { link, ..Self::new(Topic::OutageEnded, "good", &title, &text) })
     }
 
     fn read_only_notice(req: &StaffRequest) -> Self {
@@ -311,16 +284,11 @@ impl Notice {
             }
             _ => cluster_view.explanation(),
         };
-        let title = format!(
-            "Só consulta. Dados de {}, {}.",
-            req.zone.format_time_or_datetime(cluster_view.data_ms),
-            time::format_age(cluster_view.data_ms)
-        );
+        let since = req.zone.format_time_or_datetime(cluster_view.data_ms);
+        let title = format!("Só consulta. Dados de {since}, {}.", time::format_age(cluster_view.data_ms));
         let link = cluster_view.outbox.as_ref().filter(|outbox| outbox.overdue).and_then(extension_link);
-        Self {
-            link,
-            ..Self::new(NoticeTopic::ReadOnly, "warn", &title, &format!("{meaning} {}", cluster_view.contact))
-        }
+        let step = format!("{meaning} {}", cluster_view.contact);
+        Self { link, ..Self::new(Topic::ReadOnly, "warn", &title, &step) }
     }
 }
 
@@ -333,12 +301,8 @@ impl BrowserRequest {
     /// the units that a serving unit can reach are of no use to its visitors.
     pub(crate) fn other_web_app(&self, req: Option<&StaffRequest>) -> Option<&str> {
         let has_app = req.is_some_and(|req| req.person.has_authenticator);
-        let other = self
-            .cluster_view
-            .other_web_app
-            .as_ref()
-            .filter(|other| (has_app || !other.needs_code) && self.gateway_client().is_none());
-        other.map(|other| other.address.as_str())
+        let other = self.cluster_view.other_web_app.as_ref()?;
+        ((has_app || !other.needs_code) && self.gateway_client().is_none()).then_some(&other.address)
     }
 }
 

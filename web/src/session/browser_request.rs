@@ -45,18 +45,10 @@ impl FromRequest<Arc<App>> for BrowserRequest {
         let peer = *head.extensions.get().ok_or_else(Problem::denied)?;
         let mut cluster_view = app.cluster_view.borrow().clone();
         cluster_view.nodes = cluster_view.nodes.for_new_task();
-        let mut http = Self {
-            fields: FormFields::parse(b"", ""),
-            app: Arc::clone(app),
-            cluster_view,
-            head,
-            problem: None,
-            reload_url: None,
-            peer,
-        };
+        let fields = FormFields::parse(b"", "");
+        let mut http = Self { fields, app: Arc::clone(app), cluster_view, head, problem: None, reload_url: None, peer };
         // Only an unlocked session gets the larger limit, so strangers cannot make this process buffer large forms.
-        let is_note = NOTE_PATHS.contains(&http.head.uri.path())
-            && app.unlocked_sessions.get(http.cookie(Cookie::Ticket)).is_some();
+        let is_note = NOTE_PATHS.contains(&http.head.uri.path()) && http.has_unlocked_session();
         let (bytes_max, time_max) = if is_note { NOTE_LIMITS } else { FORM_LIMITS };
         let Ok(Ok(body)) = tokio::time::timeout(time_max, axum::body::to_bytes(body, bytes_max)).await else {
             return Err(Problem::invalid("O formulário é grande demais ou chegou incompleto."));
@@ -107,15 +99,17 @@ impl BrowserRequest {
         self.gateway_client().map_or(&self.cluster_view.name, |gateway_client| &gateway_client.unit)
     }
 
+    pub(crate) fn has_unlocked_session(&self) -> bool {
+        self.app.unlocked_sessions.get(self.cookie(Cookie::Ticket)).is_some()
+    }
+
     pub(crate) fn is_outside(&self) -> bool {
         is_outside(self.peer, &self.head.headers)
     }
 
     /// Returns the browser's id if it comes through the gateway from an address other than its unit's.
     pub(crate) fn away_browser(&self) -> Option<&Bytes> {
-        self.gateway_client()
-            .filter(|gateway_client| gateway_client.is_away)
-            .map(|gateway_client| &gateway_client.browser)
+        self.gateway_client().filter(|client| client.is_away).map(|client| &client.browser)
     }
 
     /// Returns the client's IP address if it counts as inside the clinic only until the upgrade is finalized.
@@ -133,8 +127,8 @@ impl BrowserRequest {
 
     /// Waits until the node that serves the pages has applied the preceding writes, because pages read that node's local state.
     pub(crate) async fn wait_for_own_writes(&self, token: &str) {
-        self.wait_until_readable(self.cluster_view.nodes.read_your_writes_options().unwrap_or(LINEARIZABLE), token)
-            .await;
+        let read = self.cluster_view.nodes.read_your_writes_options().unwrap_or(LINEARIZABLE);
+        self.wait_until_readable(read, token).await;
     }
 
     /// Waits until the node that answers the pages can serve `read`.
@@ -143,11 +137,8 @@ impl BrowserRequest {
         let works_fully = self.app.cluster_view.borrow().works_fully();
         if works_fully {
             // The write succeeded even if this wait fails, and the open page refreshes when the node catches up.
-            let _ = self
-                .cluster_view
-                .client()
-                .get_session(GetSessionRequest { read: Some(read), token: token.to_owned() })
-                .await;
+            let request = GetSessionRequest { read: Some(read), token: token.to_owned() };
+            let _ = self.cluster_view.client().get_session(request).await;
         }
     }
 

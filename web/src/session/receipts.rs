@@ -79,10 +79,8 @@ impl Receipts {
 
     /// Returns a receipt only to the person who made the change.
     pub(crate) fn get(&self, id: Id, person: &[u8]) -> Option<Arc<Receipt>> {
-        self.lock_unexpired()
-            .iter()
-            .find(|kept| kept.id == id && kept.person == person)
-            .map(|kept| Arc::clone(&kept.receipt))
+        let all = self.lock_unexpired();
+        all.iter().find(|kept| kept.id == id && kept.person == person).map(|kept| Arc::clone(&kept.receipt))
     }
 
     fn lock_unexpired(&self) -> MutexGuard<'_, VecDeque<StoredReceipt>> {

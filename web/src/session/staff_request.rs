@@ -5,7 +5,7 @@
 
 use crate::cluster::service_state::ServiceState;
 use crate::common::fields::id_text;
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{NextUrl, PageResult, Problem, deny_unless};
 use crate::common::time::Zone;
 use crate::session::browser_request::BrowserRequest;
 use crate::session::unit_links;
@@ -65,14 +65,12 @@ pub(crate) struct StaffRequest {
 impl StaffRequest {
     /// Runs a change, and redirects to the URL that the change returns. After an error, the caller shows its form again.
     /// After a provisional change, the URL has the field `provisorio`.
-    pub(crate) async fn run_change(&self, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
+    pub(crate) async fn run_change(&self, change: impl Future<Output = NextUrl>) -> PageResult {
         if !self.can_write() {
             return Err(Problem::unavailable());
         }
         // A form of a unit in which the person does not work must not be saved in another one.
-        if self.http.fields.has("unidade") && self.http.fields.get("unidade") != self.unit.slug {
-            return Err(Problem::denied());
-        }
+        deny_unless(!self.http.fields.has("unidade") || self.http.fields.get("unidade") == self.unit.slug)?;
         let mut next = change.await?;
         if self.is_change_provisional() {
             next.push_str("&provisorio=1");
@@ -82,10 +80,7 @@ impl StaffRequest {
     }
 
     /// Like [`Self::run_change`], for a change that cannot be provisional.
-    pub(crate) async fn run_majority_change(
-        &self,
-        change: impl Future<Output = Result<String, Problem>>,
-    ) -> PageResult {
+    pub(crate) async fn run_majority_change(&self, change: impl Future<Output = NextUrl>) -> PageResult {
         self.require_majority()?;
         self.run_change(change).await
     }
@@ -166,6 +161,11 @@ impl StaffRequest {
         }
     }
 
+    /// Returns the unit with this id, if the person works there.
+    pub(crate) fn own_unit(&self, id: &[u8]) -> Option<&SessionUnit> {
+        self.units.iter().find(|unit| unit.id == id)
+    }
+
     /// Whether the browser is located in this unit.
     pub(crate) fn is_browser_in_unit(&self, unit_id: &[u8]) -> bool {
         self.units.iter().any(|unit| unit.id == unit_id && unit.slug == self.http.home_unit())
@@ -183,12 +183,9 @@ impl StaffRequest {
 
     /// Returns a client for an import into `unit`. It never writes provisionally, and reaches all units if the person's roles do.
     pub(crate) fn import_client_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
-        let cluster_view = &self.http.cluster_view;
+        let nodes = self.http.cluster_view.nodes.for_nth_caller(self.http.cluster_view.serving_node);
         let unit = if self.person.unit_ids.is_empty() { "" } else { &unit.slug };
-        cluster_view
-            .nodes
-            .for_nth_caller(cluster_view.serving_node)
-            .acting_for(&ActingPerson::Session { token: &self.token, unit })
+        nodes.acting_for(&ActingPerson::Session { token: &self.token, unit })
     }
 
     /// Makes a browser without JavaScript open `address` again in a moment.
@@ -203,6 +200,11 @@ impl StaffRequest {
 
     pub(crate) fn has_role(&self, role: ClientRole) -> bool {
         self.has_any_role(&[role])
+    }
+
+    /// Whether this person has the role, and the majority that a decision needs is there.
+    pub(crate) fn can_decide_as(&self, role: ClientRole) -> bool {
+        self.has_role(role) && self.works_fully()
     }
 
     pub(crate) fn has_any_role(&self, roles: &[ClientRole]) -> bool {
@@ -249,9 +251,23 @@ impl StaffRequest {
 
     pub(crate) fn version(&self) -> String {
         let (cluster_view, unit) = (&self.http.cluster_view, &self.unit.id);
-        self.agenda_days
-            .as_ref()
-            .map_or_else(|| cluster_view.version(Some(unit)), |days| cluster_view.agenda_page_version(unit, days))
+        let days = self.agenda_days.as_ref();
+        days.map_or_else(|| cluster_view.version(Some(unit)), |days| cluster_view.agenda_page_version(unit, days))
+    }
+}
+
+/// Brings a refused form back with the person's input.
+pub(crate) trait OrShow: Sized {
+    /// Passes a response on. After a problem, shows `page` with that problem above it.
+    async fn or_show<F: Future<Output = Self>>(self, req: StaffRequest, page: fn(StaffRequest) -> F) -> Self;
+}
+
+impl OrShow for PageResult {
+    async fn or_show<F: Future<Output = Self>>(self, req: StaffRequest, page: fn(StaffRequest) -> F) -> Self {
+        match self {
+            Err(problem) => Box::pin(page(req.with_problem(problem))).await,
+            done => done,
+        }
     }
 }
 

@@ -133,7 +133,7 @@ fn reserve_spool_slots(limits: &UploadLimits, bytes: u64) -> Result<OwnedSemapho
     }
     Arc::clone(&limits.slots).try_acquire_many_owned(spool_slots_for(bytes)).map_err(|_| {
         let what = "Há muitos arquivos sendo enviados agora.";
-        Problem::new(StatusCode::SERVICE_UNAVAILABLE, what, "Nada foi guardado. Tente de novo em um minuto.")
+        Problem::retry_later(what, "Nada foi guardado. Tente de novo em um minuto.")
     })
 }
 
@@ -194,10 +194,7 @@ impl UploadedFile {
                     if header.name.is_empty() { "o CPF é outro" } else { &header.name }
                 );
                 let fix = "O exame não foi guardado. Confira o paciente. Se é mesmo dele, corrija os dados no aparelho, ou peça à TI.";
-                Err(Problem {
-                    code: Some(code::OTHER_PATIENT),
-                    ..Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix)
-                })
+                Err(Problem { code: Some(code::OTHER_PATIENT), ..Problem::refused(&what, fix) })
             }
         }
     }
@@ -278,16 +275,15 @@ pub(crate) fn to_script_response(req: &StaffRequest, done: PageResult) -> PageRe
 
 impl From<PutError> for Problem {
     fn from(error: PutError) -> Self {
-        let refused = |what, fix| Self::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
         match error {
-            PutError::Call(error) if error.code() == Some(code::FILE_IS_PICTURE) => refused(
+            PutError::Call(error) if error.code() == Some(code::FILE_IS_PICTURE) => Self::refused(
                 "Este arquivo é uma foto.",
                 "Fotos de pacientes entram em “Fotos”, com o termo. Se é a foto de um papel, escolha termo, laudo ou contrato.",
             ),
             PutError::Call(error) => error.into(),
-            PutError::Empty => refused("O arquivo está vazio.", "Escolha outro."),
-            PutError::CutShort => refused("A imagem está incompleta.", "Tire a foto ou copie o arquivo de novo."),
-            PutError::UnknownType => refused(
+            PutError::Empty => Self::refused("O arquivo está vazio.", "Escolha outro."),
+            PutError::CutShort => Self::refused("A imagem está incompleta.", "Tire a foto ou copie o arquivo de novo."),
+            PutError::UnknownType => Self::refused(
                 "Este arquivo não é uma foto nem um exame de imagem em um formato aceito.",
                 "Escolha JPEG, PNG, WebP, HEIC, TIFF, BMP ou DICOM. Converta GIF e AVIF em JPEG. Outros arquivos entram em \
                  “Documentos”.",

@@ -1,7 +1,8 @@
 //! An invited person chooses a password and sets up the authenticator app.
 
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::pages::shared::words;
+use crate::pages::shared::words::qr_code_svg;
 use crate::server::cookies::Cookie;
 use crate::session::browser_request::BrowserRequest;
 use askama::Template;
@@ -10,8 +11,6 @@ use data_encoding::BASE32_NOPAD;
 use plantao_client::services::new_secret;
 use plantao_net::normalize::compose_accents;
 use plantao_proto::public::v1;
-use qrcode::QrCode;
-use qrcode::render::svg;
 
 const RECOVERY_CODES: usize = 8;
 const KEY_BYTES: usize = 20;
@@ -42,10 +41,8 @@ pub(crate) async fn show_form(http: BrowserRequest) -> PageResult {
         Some(shown) => shown.to_owned(),
         None => new_secret()?,
     };
-    let code = QrCode::new(format!("otpauth://totp/Plantao:{}?secret={key}&issuer=Plantao", person.login))
-        .map_err(|_| Problem::bad_field("chave"))?;
-    let picture = code.render::<svg::Color<'_>>().module_dimensions(4, 4).build();
-    let picture = &picture[picture.find("<svg").unwrap_or(0)..];
+    let uri = format!("otpauth://totp/Plantao:{}?secret={key}&issuer=Plantao", person.login);
+    let picture = &qr_code_svg(&uri, 4).ok_or_else(|| Problem::bad_field("chave"))?;
     let form = InvitationForm { person, needs_code: invitation.needs_second_factor, key: &key, picture };
     Ok(([http.set_cookie(Cookie::InvitationKey, &key)], http.page(None, "Convite", &form)?).into_response())
 }
@@ -68,9 +65,8 @@ pub(crate) async fn accept_invitation(mut http: BrowserRequest) -> PageResult {
 async fn enrol_account(http: &BrowserRequest) -> Result<Vec<String>, Problem> {
     http.count_password_attempt()?;
     let fields = &http.fields;
-    if compose_accents(fields.get("senha")) != compose_accents(fields.get("repetida")) {
-        return Err(Problem::invalid("As duas senhas são diferentes."));
-    }
+    let differs = compose_accents(fields.get("senha")) != compose_accents(fields.get("repetida"));
+    refuse_if(differs, "As duas senhas são diferentes.")?;
     let mut request = v1::EnrolRequest {
         token: invitation_token(http),
         password: fields.get("senha").into(),

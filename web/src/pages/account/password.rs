@@ -1,9 +1,8 @@
 //! A person changes their own password.
 
-use crate::common::problem::{PageResult, Problem};
-use crate::session::staff_request::StaffRequest;
+use crate::common::problem::{PageResult, Problem, refuse_if};
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
-use axum::http::StatusCode;
 use plantao_net::normalize::compose_accents;
 use plantao_proto::public::v1;
 use plantao_text::code;
@@ -20,28 +19,19 @@ pub(crate) async fn form(req: StaffRequest) -> PageResult {
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match req.run_majority_change(change_password(&req)).await {
-        Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(change_password(&req)).await.or_show(req, form).await
 }
 
 async fn change_password(req: &StaffRequest) -> Result<String, Problem> {
     req.http.count_password_attempt()?;
     let fields = &req.http.fields;
-    if compose_accents(fields.get("senha")) != compose_accents(fields.get("repetida")) {
-        return Err(Problem::invalid("As duas senhas novas são diferentes."));
-    }
-    let request = v1::ChangePasswordRequest {
-        header: None,
-        token: req.token().to_owned(),
-        password: fields.get("atual").to_owned(),
-        new_password: fields.get("senha").to_owned(),
-    };
+    let differs = compose_accents(fields.get("senha")) != compose_accents(fields.get("repetida"));
+    refuse_if(differs, "As duas senhas novas são diferentes.")?;
+    let [password, new_password] = ["atual", "senha"].map(|name| fields.get(name).to_owned());
+    let request = v1::ChangePasswordRequest { header: None, token: req.token().to_owned(), password, new_password };
     match req.http.cluster_view.client().change_password(request).await {
         Ok(_) => Ok("/senha?trocada=1".to_owned()),
-        Err(error) if error.code() == Some(code::SIGN_IN_REFUSED) => Err(Problem::new(
-            StatusCode::UNPROCESSABLE_ENTITY,
+        Err(error) if error.code() == Some(code::SIGN_IN_REFUSED) => Err(Problem::refused(
             "A senha atual não confere.",
             "Digite de novo. Após dez erros, espere 15 minutos ou fale com o gestor.",
         )),

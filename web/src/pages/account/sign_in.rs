@@ -7,7 +7,6 @@ use crate::server::cookies::Cookie;
 use crate::session::browser_request::BrowserRequest;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
-use axum::http::StatusCode;
 use axum::response::{AppendHeaders, IntoResponse as _, Redirect};
 use plantao_client::services::new_secret;
 use plantao_net::identity::ClientRole;
@@ -33,18 +32,16 @@ pub(crate) async fn form(http: BrowserRequest) -> PageResult {
 }
 
 pub(crate) async fn sign_in(mut http: BrowserRequest) -> PageResult {
-    match unlock_session(&http).await {
-        Err(mut problem) => {
-            if problem.code == Some(code::NEEDS_MANAGER) {
-                "Os dados vieram de um backup, e o seu acesso ainda não foi liberado.".clone_into(&mut problem.what);
-                "Peça a um gestor que o confirme na página Pessoas. A senha continua a mesma."
-                    .clone_into(&mut problem.fix);
-            }
-            http.problem = Some(problem);
-            form(http).await
-        }
-        done => done,
+    let mut problem = match unlock_session(&http).await {
+        Err(problem) => problem,
+        done => return done,
+    };
+    if problem.code == Some(code::NEEDS_MANAGER) {
+        problem.what = "Os dados vieram de um backup, e o seu acesso ainda não foi liberado.".into();
+        problem.fix = "Peça a um gestor que o confirme na página Pessoas. A senha continua a mesma.".into();
     }
+    http.problem = Some(problem);
+    form(http).await
 }
 
 pub(crate) async fn redirect_home(req: StaffRequest) -> Redirect {
@@ -84,7 +81,7 @@ async fn unlock_session(http: &BrowserRequest) -> PageResult {
     // The unlock form has no field for the code. Refuse early, so that a correct password does not count as a failed attempt.
     if own.is_empty() && fields.has("sessao") {
         let fix = "Entre com o usuário, a senha e o código do aplicativo.";
-        return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "Desta vez, é preciso também o código.", fix));
+        return Err(Problem::refused("Desta vez, é preciso também o código.", fix));
     }
     // A new session lasts longer, so staff get one whenever the password alone is enough for it.
     let renews = |person: &v1::Person| fields.has("codigo") || !needs_authenticator_code(http, person);

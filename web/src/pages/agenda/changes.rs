@@ -4,13 +4,14 @@
 //! `ListUnitChanges` names the objects from the audit trail, and gives no content. This page opens them with the usual audited
 //! reads.
 
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::common::time;
-use crate::pages::shared::booking_history::BookingHistory;
+use crate::pages::shared::booking_history::{BookingHistory, join_parts};
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::patient_list::{PatientList, READS_AT_ONCE};
-use crate::pages::shared::{booking_history, patients, words};
+use crate::pages::shared::patients::PatientView;
+use crate::pages::shared::{booking_history, words};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
@@ -29,9 +30,11 @@ const SECTIONS: [&str; 3] = ["Cadastros", "Agenda", "Prontuários"];
 #[template(path = "changes.html")]
 struct ChangesPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     list: Option<ChangeList>,
 }
+
+/// The histories of bookings, by booking id.
+type Histories = BTreeMap<Bytes, BookingHistory>;
 
 struct ChangeList {
     since: String,
@@ -60,14 +63,12 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         Err(problem) if problem.status == StatusCode::UNPROCESSABLE_ENTITY => req = req.with_problem(problem),
         Err(problem) => return Err(problem),
     }
-    req.page("Agenda", &ChangesPage { req: &req, fields: &req.http.fields, list })
+    req.page("Agenda", &ChangesPage { req: &req, list })
 }
 
 async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
     let since_ms = req.zone.parse_fields_ms(&req.http.fields, "dia", "hora")?;
-    if since_ms > time::now_ms() {
-        return Err(Problem::invalid("Essa hora ainda não chegou."));
-    }
+    refuse_if(since_ms > time::now_ms(), "Essa hora ainda não chegou.")?;
     let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id: req.unit.id.clone(), since_ms };
     let response = req.client.list_unit_changes(request).await?;
     let latest_changes: Vec<v1::Change> =
@@ -75,9 +76,8 @@ async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
     let patient_ids = latest_changes.iter().map(|last| last.patient_id.clone()).collect();
     let patients = PatientList::read(req, patient_ids).await?;
     let histories = read_booking_histories(req, &latest_changes).await?;
-    let mut directory = Directory::read(req).await?;
-    let slots: Vec<&v1::Slot> = histories.values().flat_map(BookingHistory::slots).collect();
-    directory.add_guests_and_retired(req, &slots).await?;
+    let slots = histories.values().flat_map(BookingHistory::slots).collect();
+    let directory = Directory::read_with_slots(req, slots).await?;
 
     let mut merges = BTreeSet::new();
     let mut sections = SECTIONS.map(|title| (title, Vec::new()));
@@ -89,10 +89,13 @@ async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
         }
         let (section, mut row) = match last.module() {
             v1::Module::Patients => (0, registration_change_row(change, last, patient)),
-            v1::Module::Agenda if last.object_kind == "appointment" => {
-                (1, booking_change_row(change, histories.get(&last.object_id), req, &directory))
+            v1::Module::Agenda if last.object_kind != "appointment" => {
+                (1, blocks_change_row(directory.name(&last.object_id)))
             }
-            v1::Module::Agenda => (1, blocks_change_row(directory.name(&last.object_id))),
+            v1::Module::Agenda => match histories.get(&last.object_id) {
+                Some(history) => (1, booking_row(change, history, req, &directory)),
+                None => (1, ChangeRow::new("Agendamento transferido para outra unidade")),
+            },
             _ => (2, chart_change_row(last, req)),
         };
         if row.name.is_empty() {
@@ -101,7 +104,7 @@ async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
         if section == 1 && !row.details.is_empty() {
             row.href = format!("/agendamento?id={}", id_text(&last.object_id));
         }
-        row.signature = booking_history::join_parts(&[&req.zone.date_time(last.at_ms), &change.author_name]);
+        row.signature = join_parts(&[&req.zone.date_time(last.at_ms), &change.author_name]);
         let (_, rows) = &mut sections[section];
         rows.push(row);
     }
@@ -110,10 +113,7 @@ async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
 }
 
 /// Reads the histories of the changed bookings. Omits a booking that moved to a unit which this person cannot read.
-pub(super) async fn read_booking_histories(
-    req: &StaffRequest,
-    changes: &[v1::Change],
-) -> Result<BTreeMap<Bytes, BookingHistory>, Problem> {
+pub(super) async fn read_booking_histories(req: &StaffRequest, changes: &[v1::Change]) -> Result<Histories, Problem> {
     let of_bookings = changes.iter().filter(|one| one.object_kind == "appointment");
     let ids = Vec::from_iter(of_bookings.map(|one| one.object_id.clone()));
     let mut histories = BTreeMap::new();
@@ -128,11 +128,13 @@ pub(super) async fn read_booking_histories(
     Ok(histories)
 }
 
-fn registration_change_row(
-    change: &v1::UnitChange,
-    last: &v1::Change,
-    patient: Option<&patients::PatientView>,
-) -> ChangeRow {
+impl ChangeRow {
+    fn new(action: &str) -> Self {
+        Self { action: action.to_owned(), ..Self::default() }
+    }
+}
+
+fn registration_change_row(change: &v1::UnitChange, last: &v1::Change, patient: Option<&PatientView>) -> ChangeRow {
     let action = match last.action.as_str() {
         "merge" => "Cadastros unidos",
         "separate" => "Cadastros separados",
@@ -140,35 +142,21 @@ fn registration_change_row(
         _ if change.version_before == 0 => "Novo cadastro",
         _ => "Cadastro alterado",
     };
-    let details = patient.map(|patients::PatientView { who, name, .. }| {
+    let details = patient.map(|PatientView { who, name, .. }| {
         let civil_name = if who.name == *name { String::new() } else { format!("Nome civil: {}", who.name) };
         let cpf = if who.cpf.is_empty() { String::new() } else { format!("CPF {}", who.cpf) };
-        booking_history::join_parts(&[&civil_name, &words::identifying_details(who), &cpf, &who.email])
+        join_parts(&[&civil_name, &words::identifying_details(who), &cpf, &who.email])
     });
     let href = format!("/paciente?id={}", id_text(&last.patient_id));
-    let is_provisional = patient.is_some_and(patients::PatientView::is_provisional);
-    ChangeRow {
-        href,
-        action: action.to_owned(),
-        details: Vec::from_iter(details),
-        is_provisional,
-        ..ChangeRow::default()
-    }
+    let is_provisional = patient.is_some_and(PatientView::is_provisional);
+    ChangeRow { href, details: Vec::from_iter(details), is_provisional, ..ChangeRow::new(action) }
 }
 
-fn booking_change_row(
-    change: &v1::UnitChange,
-    history: Option<&BookingHistory>,
-    req: &StaffRequest,
-    directory: &Directory,
-) -> ChangeRow {
-    let Some(history) = history else {
-        return ChangeRow { action: "Agendamento transferido para outra unidade".to_owned(), ..ChangeRow::default() };
-    };
-    let now = booking_history::version_summary(req, directory, &history.now);
+fn booking_row(change: &v1::UnitChange, history: &BookingHistory, req: &StaffRequest, names: &Directory) -> ChangeRow {
+    let summary = |version| booking_history::version_summary(req, names, version);
+    let now = summary(&history.now);
     let previous = history.earlier.iter().find(|version| version.version == change.version_before);
-    let (action, mut details) = match previous.map(|version| booking_history::version_summary(req, directory, version))
-    {
+    let (action, mut details) = match previous.map(summary) {
         None if change.version_before == 0 && history.now.state() == v1::AppointmentState::Cancelled => {
             ("Criado e cancelado: não precisa copiar", vec![now])
         }
@@ -180,20 +168,11 @@ fn booking_change_row(
     if !history.now.reason.is_empty() {
         details.push(format!("Motivo: {}", history.now.reason));
     }
-    ChangeRow {
-        action: action.to_owned(),
-        details,
-        is_provisional: is_provisional(history.now.version),
-        ..ChangeRow::default()
-    }
+    ChangeRow { details, is_provisional: is_provisional(history.now.version), ..ChangeRow::new(action) }
 }
 
 fn blocks_change_row(name: &str) -> ChangeRow {
-    ChangeRow {
-        name: name.to_owned(),
-        action: "Bloqueios alterados: confira na agenda".to_owned(),
-        ..ChangeRow::default()
-    }
+    ChangeRow { name: name.to_owned(), ..ChangeRow::new("Bloqueios alterados: confira na agenda") }
 }
 
 /// The list holds no clinical text, because it is printed and lies in the open.
@@ -201,9 +180,5 @@ fn chart_change_row(last: &v1::Change, req: &StaffRequest) -> ChangeRow {
     let action = if last.action == "commit" { "criou".to_owned() } else { words::translate_audit_key(&last.action) };
     let chart = format!("/prontuario?paciente={}", id_text(&last.patient_id));
     let href = if req.is_clinician() { chart } else { String::new() };
-    ChangeRow {
-        href,
-        action: format!("{action}: {}", words::translate_audit_key(&last.object_kind)),
-        ..ChangeRow::default()
-    }
+    ChangeRow { href, ..ChangeRow::new(&format!("{action}: {}", words::translate_audit_key(&last.object_kind))) }
 }

@@ -1,15 +1,15 @@
 //! Reads the unit's bookings and blocks, and words a conflict with them.
 
 use crate::common::problem::Problem;
+use crate::pages::shared::booking_history::format_slot;
 use crate::pages::shared::directory::Directory;
-use crate::pages::shared::{booking_history, patients};
+use crate::pages::shared::patients::read_patient;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
-use axum::http::StatusCode;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client::Error;
 use plantao_client::services::{FRESHEST, LOCAL};
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ResourceKind};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -20,31 +20,26 @@ pub(super) const OTHER_TIME: &str = "Nada foi alterado. Escolha outro horário."
 
 /// Words an error. A conflict names the slot's holder, as far as this person may see it. `during` is the requested time.
 pub(super) async fn explain_booking_error(req: &StaffRequest, error: Error, during: Range<i64>) -> Problem {
-    let Some(conflict) = (if let Error::Refused(refusal) = &error { refusal.slot_conflict } else { None }) else {
-        return error.into();
-    };
-    Problem::new(
-        StatusCode::CONFLICT,
-        &describe_conflict(req, conflict.kind, conflict.holder.to_wire(), during).await,
-        OTHER_TIME,
-    )
+    let Error::Refused(refusal) = &error else { return error.into() };
+    let Some(conflict) = refusal.slot_conflict else { return error.into() };
+    Problem::conflict(&describe_conflict(req, conflict.kind, conflict.holder.to_wire(), during).await, OTHER_TIME)
 }
 
 pub(super) async fn describe_conflict(
     req: &StaffRequest,
-    kind: v1::ResourceKind,
-    holder_id: Bytes,
+    kind: ResourceKind,
+    holder: Bytes,
     during: Range<i64>,
 ) -> String {
     let busy = match kind {
-        v1::ResourceKind::Room => "A sala está ocupada",
-        v1::ResourceKind::Patient => "O paciente já tem agendamento",
+        ResourceKind::Room => "A sala está ocupada",
+        ResourceKind::Patient => "O paciente já tem agendamento",
         _ => "O profissional está ocupado",
     };
     let blocks = list_blocks(req, during).await.unwrap_or_default();
-    let is_closed = |directory| whole_unit_block_ids(&blocks, &directory).contains(&holder_id);
+    let is_closed = |directory| whole_unit_block_ids(&blocks, &directory).contains(&holder);
     let busy = if Directory::read(req).await.is_ok_and(is_closed) { "A unidade está fechada" } else { busy };
-    format!("{busy} neste horário: {}", describe_slot_occupant(req, holder_id, &blocks).await)
+    format!("{busy} neste horário: {}", describe_slot_occupant(req, holder, &blocks).await)
 }
 
 /// The reason and the end of one of the blocks, or the patient, time and place of a booking that stands in the way.
@@ -60,10 +55,9 @@ pub(super) async fn describe_slot_occupant(req: &StaffRequest, appointment_id: B
         let request = v1::GetAppointmentRequest { read: Some(FRESHEST), appointment_id, content: false };
         let booking = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
         let slot = booking.slot.unwrap_or_default();
-        let mut directory = Directory::read(req).await?;
-        directory.add_guests_and_retired(req, &[&slot]).await?;
-        let patient = patients::read_patient(req, booking.patient_id).await?;
-        Ok::<_, Problem>(format!("{}, {}", patient.name, booking_history::format_slot(req, &directory, &slot)))
+        let directory = Directory::read_with_slots(req, vec![&slot]).await?;
+        let patient = read_patient(req, booking.patient_id).await?;
+        Ok::<_, Problem>(format!("{}, {}", patient.name, format_slot(req, &directory, &slot)))
     };
     described.await.unwrap_or_else(|_| "outro compromisso ou um bloqueio, talvez em outra unidade".to_owned())
 }
@@ -77,13 +71,9 @@ pub(crate) async fn list_blocks(req: &StaffRequest, during: Range<i64>) -> Resul
 
 /// Returns the unit's bookings that overlap `during`, without names. Bookings that have released their slot are included.
 pub(super) async fn list_bookings(req: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
-    let request = v1::ListAppointmentsRequest {
-        read: Some(LOCAL),
-        of: Some(v1::list_appointments_request::Of::UnitId(req.unit.id.clone())),
-        from_ms: during.start,
-        to_ms: during.end,
-        page: None,
-    };
+    let of = Some(v1::list_appointments_request::Of::UnitId(req.unit.id.clone()));
+    let Range { start: from_ms, end: to_ms } = during;
+    let request = v1::ListAppointmentsRequest { read: Some(LOCAL), of, from_ms, to_ms, page: None };
     req.client.appointments(request).take(BOOKINGS_MAX).try_collect().await
 }
 

@@ -3,7 +3,6 @@
 use crate::common::problem::Problem;
 use crate::common::time;
 use crate::session::staff_request::StaffRequest;
-use axum::http::StatusCode;
 use jiff::Span;
 use jiff::civil::Date;
 
@@ -26,11 +25,8 @@ pub(crate) fn check_day_confirmed(req: &StaffRequest, day: Date) -> Result<(), P
         return Ok(());
     };
     let why = if day < req.zone.today() { "já passou" } else { "é daqui a mais de um ano" };
-    Err(Problem::new(
-        StatusCode::CONFLICT,
-        &format!("A data {long_date} {why}: confira o ano"),
-        "Nada foi alterado. Corrija a data, ou confirme-a no fim do formulário.",
-    ))
+    let fix = "Nada foi alterado. Corrija a data, ou confirme-a no fim do formulário.";
+    Err(Problem::conflict(&format!("A data {long_date} {why}: confira o ano"), fix))
 }
 
 pub(crate) fn detect_unusual_day(req: &StaffRequest, day: Date) -> Option<UnusualDayConfirmation> {
@@ -38,7 +34,7 @@ pub(crate) fn detect_unusual_day(req: &StaffRequest, day: Date) -> Option<Unusua
     let is_usual = (today..=today.saturating_add(Span::new().years(1))).contains(&day);
     (!is_usual && day.year() >= YEAR_MIN).then(|| UnusualDayConfirmation {
         value: day.to_string(),
-        long_date: format!("{} de {}", time::weekday_and_date(day), day.year()),
+        long_date: time::date_with_year(day),
         is_confirmed: req.http.fields.parsed::<Date>("confirmado").is_ok_and(|confirmed| confirmed == day),
     })
 }

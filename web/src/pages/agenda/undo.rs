@@ -1,9 +1,9 @@
 //! Undoes one change: the button *Desfazer* of a receipt, and *Voltar a esta versão* in a booking's history.
 
 use super::{blocks, occupancy};
-use crate::common::problem::Problem;
+use crate::common::problem::{Problem, deny_unless};
 use crate::pages::shared::agenda_view::AgendaView;
-use crate::pages::shared::booking_history::BookingHistory;
+use crate::pages::shared::booking_history::{BookingHistory, join_parts, set_booking_state};
 use crate::pages::shared::{agenda_view, booking_history, words};
 use crate::session::receipts::{Receipt, Undo, UndoStep};
 use crate::session::staff_request::StaffRequest;
@@ -12,7 +12,7 @@ use plantao_client::services::{FRESHEST, RestorePlan};
 use plantao_client::{Error, Id};
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::RestoreObstacle;
+use plantao_proto::public::v1::{ApplyRestoreRequest, RestoreObstacle};
 use plantao_text::code;
 
 const UNDO_REASON: &str = "Desfeito na página";
@@ -53,11 +53,7 @@ pub(crate) async fn undo_booking_steps(req: &StaffRequest, steps: &[UndoStep]) -
             Err(problem) if done.is_empty() => return Err(problem),
             Err(_) => {
                 let what = "Só uma parte das sessões foi desfeita";
-                return Err(Problem::new(
-                    StatusCode::SERVICE_UNAVAILABLE,
-                    what,
-                    "Confira as outras no cadastro do paciente.",
-                ));
+                return Err(Problem::retry_later(what, "Confira as outras no cadastro do paciente."));
             }
         }
     }
@@ -72,19 +68,13 @@ pub(crate) async fn undo_booking_steps(req: &StaffRequest, steps: &[UndoStep]) -
         seen_version: now.version,
         target_version: step.seen_version,
     });
-    let mut receipt = Receipt {
-        action: "Desfeito",
-        booking: first.booking.clone(),
-        detail: booking_history::join_parts(&[&booking_history::format_slot_time(req, &slot), &outcome]),
-        undo: Some(Undo::Bookings(redo.collect())),
-        ..Receipt::default()
-    };
+    let mut receipt = Receipt::of_booking(req, "Desfeito", first.booking.clone(), &slot);
+    receipt.detail = join_parts(&[&receipt.detail, &outcome]);
+    receipt.undo = Some(Undo::Bookings(redo.collect()));
     let mut left = Vec::new();
     for (step, problem) in refusals {
-        let slot = BookingHistory::read(req, step.booking.clone(), FRESHEST)
-            .await
-            .map(|found| found.slot())
-            .unwrap_or_default();
+        let history = BookingHistory::read(req, step.booking.clone(), FRESHEST).await;
+        let slot = history.map(|found| found.slot()).unwrap_or_default();
         // A receipt names no patient.
         let cause = problem.what.split(" por ").next().unwrap_or_default().to_owned();
         left.push(format!("{} ({cause})", req.zone.day(slot.start_ms).strftime("%d/%m/%Y")));
@@ -99,30 +89,18 @@ pub(crate) async fn undo_booking_steps(req: &StaffRequest, steps: &[UndoStep]) -
 async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::AppointmentVersion, Problem> {
     let history = BookingHistory::read(req, step.booking.clone(), FRESHEST).await?;
     if history.now.version != step.seen_version {
-        return if is_already_undone(req, &history.now, step) {
-            Ok(history.now)
-        } else {
-            Err(changed_later_problem(&history.now))
-        };
+        let is_undone = is_already_undone(req, &history.now, step);
+        return if is_undone { Ok(history.now) } else { Err(changed_later_problem(&history.now)) };
     }
     if step.target_version == UndoStep::BEFORE_CREATION {
-        let state = v1::AppointmentState::Cancelled.into();
-        let appointment_id = step.booking.clone();
-        let reason = UNDO_REASON.to_owned();
-        let request = v1::ChangeAppointmentStateRequest {
-            header: None,
-            appointment_id,
-            seen_version: step.seen_version,
-            state,
-            reason,
-        };
-        let version = req.track_write(req.client.change_appointment_state(request).await?).version;
-        return Ok(v1::AppointmentVersion { version, state, ..history.now });
+        let state = v1::AppointmentState::Cancelled;
+        let version = set_booking_state(req, step.booking.clone(), step.seen_version, state, UNDO_REASON).await?;
+        return Ok(v1::AppointmentVersion { version, state: state.into(), ..history.now });
     }
     req.require_majority()?;
     if is_provisional(step.seen_version) {
         let what = "Este agendamento ainda está sendo enviado";
-        return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Tente de novo em instantes."));
+        return Err(Problem::conflict(what, "Nada foi desfeito. Tente de novo em instantes."));
     }
     let then =
         history.earlier.into_iter().find(|one| one.version == step.target_version).ok_or_else(Problem::not_found)?;
@@ -141,8 +119,8 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
     }
     let restore_id = Id::random().map_err(Error::Randomness)?.to_wire();
     let plan_digest = plan.summary.plan_digest;
-    let request = v1::ApplyRestoreRequest { scope, at_ms, reason: UNDO_REASON.to_owned(), restore_id, plan_digest };
-    let (_, left) = apply_restore(req, request).await?;
+    let request = ApplyRestoreRequest { scope, at_ms, reason: UNDO_REASON.to_owned(), restore_id, plan_digest };
+    let (_, left) = restore(req, request).await?;
     check_plan_restores_all(req, &left, &slot).await?;
     Ok(v1::AppointmentVersion { version: step.seen_version + 1, ..then })
 }
@@ -157,39 +135,30 @@ fn is_already_undone(req: &StaffRequest, current: &v1::AppointmentVersion, step:
 }
 
 /// Applies a restore. Returns the number of restored bookings, and the remaining plan.
-pub(crate) async fn apply_restore(
-    req: &StaffRequest,
-    request: v1::ApplyRestoreRequest,
-) -> Result<(usize, RestorePlan), Problem> {
+pub(crate) async fn restore(req: &StaffRequest, request: ApplyRestoreRequest) -> Result<(usize, RestorePlan), Problem> {
     let mut count = 0;
     match req.client.apply_restore(request, |done| count += done.ids.len()).await {
         Ok(left) => Ok((count, left)),
         Err(error) if error.code() == Some(code::OTHER_PLAN) => Err(plan_changed_problem()),
         // The outcome is unknown, because the stream may have broken after a write.
-        Err(Error::Unavailable(_)) => Err(Problem::new(
-            StatusCode::GATEWAY_TIMEOUT,
-            "A confirmação não chegou.",
-            "Pode ter sido desfeito: confira a agenda antes de repetir.",
-        )),
+        Err(Error::Unavailable(_)) => {
+            Err(Problem::unknown_outcome("Pode ter sido desfeito: confira a agenda antes de repetir."))
+        }
         Err(error) => Err(error.into()),
     }
 }
 
 async fn check_plan_restores_all(req: &StaffRequest, plan: &RestorePlan, slot: &v1::Slot) -> Result<(), Problem> {
-    if !plan.summary.denied.is_empty() {
-        return Err(Problem::denied());
-    }
+    deny_unless(plan.summary.denied.is_empty())?;
     let Some(item) = plan.items.iter().find(|item| item.action() == v1::RestoreAction::Leave) else { return Ok(()) };
     let mut why = obstacle_text(item).to_owned();
     if item.obstacle() == RestoreObstacle::SlotTaken {
         let blocks = occupancy::list_blocks(req, slot.start_ms..slot.end_ms).await.unwrap_or_default();
-        why = format!(
-            "{why} por {}",
-            occupancy::describe_slot_occupant(req, item.holder_appointment_id.clone(), &blocks).await
-        );
+        let occupant = occupancy::describe_slot_occupant(req, item.holder_appointment_id.clone(), &blocks).await;
+        why = format!("{why} por {occupant}");
     }
     let what = format!("Não dá para desfazer: {why}");
-    Err(Problem::new(StatusCode::CONFLICT, &what, "Nada foi alterado. Se precisar, agende em outro horário."))
+    Err(Problem::conflict(&what, "Nada foi alterado. Se precisar, agende em outro horário."))
 }
 
 /// Explains why a booking cannot be restored.
@@ -206,13 +175,9 @@ pub(crate) fn obstacle_text(item: &v1::RestoreItem) -> &'static str {
 
 fn changed_later_problem(current: &v1::AppointmentVersion) -> Problem {
     let what = format!("{} mudou este agendamento depois", booking_history::author_name(current));
-    Problem::new(StatusCode::CONFLICT, &what, "Nada foi desfeito. Abra o agendamento e veja o histórico.")
+    Problem::conflict(&what, "Nada foi desfeito. Abra o agendamento e veja o histórico.")
 }
 
 fn plan_changed_problem() -> Problem {
-    Problem::new(
-        StatusCode::CONFLICT,
-        "Alguém mudou a agenda agora há pouco",
-        "Nada foi desfeito. Confira e tente de novo.",
-    )
+    Problem::conflict("Alguém mudou a agenda agora há pouco", "Nada foi desfeito. Confira e tente de novo.")
 }

@@ -2,15 +2,16 @@
 
 use super::changes::read_booking_histories;
 use super::{occupancy, undo};
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, deny_unless, refuse_if};
 use crate::common::time;
 use crate::pages::shared::agenda_view::AgendaView;
+use crate::pages::shared::booking_history::{BookingHistory, author_name, format_slot, join_parts};
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::patient_list::PatientList;
-use crate::pages::shared::{booking_history, words};
+use crate::pages::shared::words;
 use crate::session::receipts::{Receipt, Undo};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use data_encoding::HEXLOWER;
 use jiff::civil::Date;
@@ -29,7 +30,6 @@ const LATEST_MAX: usize = 50;
 #[template(path = "undo_day.html")]
 struct UndoDayPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     day: Date,
     at_ms: i64,
     /// The restore plan. `None` if the chosen time cannot be used.
@@ -63,9 +63,7 @@ struct PlanItem {
 
 pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
     req.require_majority()?;
-    if !req.can_book() {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.can_book())?;
     req.http.fields.set_if_empty("dia", req.zone.today());
     req.http.fields.suggest_new_id()?;
     let day = req.http.fields.parsed("dia")?;
@@ -80,14 +78,11 @@ pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
     }
     // Errors are ignored, because the person can still type a time, for example when there are too many changes to list.
     let latest = recent_changes(&req, day).await.unwrap_or_default();
-    req.page("Agenda", &UndoDayPage { req: &req, fields: &req.http.fields, day, at_ms, plan, latest })
+    req.page("Agenda", &UndoDayPage { req: &req, day, at_ms, plan, latest })
 }
 
 pub(crate) async fn apply(req: StaffRequest) -> PageResult {
-    match req.run_majority_change(apply_day_undo_plan(&req)).await {
-        Err(problem) => plan(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(apply_day_undo_plan(&req)).await.or_show(req, plan).await
 }
 
 async fn apply_day_undo_plan(req: &StaffRequest) -> Result<String, Problem> {
@@ -102,15 +97,12 @@ async fn apply_day_undo_plan(req: &StaffRequest) -> Result<String, Problem> {
     let scope = Some(day_restore_scope(req, day)?);
     let restore_id = fields.id("novo")?;
     let request = v1::ApplyRestoreRequest { scope, at_ms, reason: reason.to_owned(), restore_id, plan_digest };
-    let (count, left) = undo::apply_restore(req, request).await?;
+    let (count, left) = undo::restore(req, request).await?;
 
     let subject = if count == 1 { "agendamento voltou" } else { "agendamentos voltaram" };
-    let mut receipt = Receipt {
-        action: "Desfeito",
-        detail: format!("{count} {subject} a {}", req.zone.date_time(at_ms)),
-        undo: (count > 0).then_some(Undo::Day { at_ms: before_ms }),
-        ..Receipt::default()
-    };
+    let detail = format!("{count} {subject} a {}", req.zone.date_time(at_ms));
+    let undo = (count > 0).then_some(Undo::Day { at_ms: before_ms });
+    let mut receipt = Receipt { action: "Desfeito", detail, undo, ..Receipt::default() };
     let stuck = left.items.iter().filter(|item| item.obstacle() != v1::RestoreObstacle::MadeSince).count();
     if stuck > 0 {
         receipt.caveat = format!("Não puderam voltar: {stuck}. Veja quais em “Desfazer mudanças deste dia”.");
@@ -128,10 +120,9 @@ async fn read_day_undo_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoP
         (time::now_ms() / 60_000 - LOOK_BACK_MINUTES) * 60_000
     };
     let RestorePlan { items, summary } = fetch_plan(req, day, at_ms).await?;
-    let mut directory = Directory::read(req).await?;
     let bookings = items.iter().flat_map(|item| [&item.now, &item.then]).flatten();
-    let slots: Vec<&v1::Slot> = bookings.filter_map(|booking| booking.slot.as_ref()).collect();
-    directory.add_guests_and_retired(req, &slots).await?;
+    let slots = bookings.filter_map(|booking| booking.slot.as_ref()).collect();
+    let directory = Directory::read_with_slots(req, slots).await?;
     let patient_ids = items.iter().map(|item| item.patient_id.clone()).collect();
     let patients = PatientList::read(req, patient_ids).await?;
     let plan = UndoPlan {
@@ -159,11 +150,8 @@ async fn recent_changes(req: &StaffRequest, day: Date) -> Result<Vec<RecentChang
     let elsewhere = changed().filter(|last| booking_on_day(last).is_none()).take(LATEST_MAX);
     let wanted = elsewhere.chain(changed().filter(|last| booking_on_day(last).is_some()).take(LATEST_MAX));
     let histories = read_booking_histories(req, &wanted.cloned().collect::<Vec<_>>()).await?;
-    let has_left = |last: &v1::Change| {
-        histories
-            .get(&last.object_id)
-            .is_some_and(|found| found.slots().iter().any(|slot| during.contains(&slot.start_ms)))
-    };
+    let was_on_day = |found: &BookingHistory| found.slots().iter().any(|slot| during.contains(&slot.start_ms));
+    let has_left = |last: &v1::Change| histories.get(&last.object_id).is_some_and(was_on_day);
     let of_day = lasts.iter().filter_map(|(last, author)| match booking_on_day(last) {
         Some(booking) => Some((last, author, words::state_label(booking.state()))),
         None => has_left(last).then_some((last, author, "Foi para outro dia")),
@@ -175,24 +163,20 @@ async fn recent_changes(req: &StaffRequest, day: Date) -> Result<Vec<RecentChang
     for (last, author, state) in of_day {
         let patient = patients.name(&last.patient_id);
         let line = |at_ms, what, author| RecentChange {
-            text: booking_history::join_parts(&[&req.zone.format_short_datetime(at_ms), &patient, what, author]),
+            text: join_parts(&[&req.zone.format_short_datetime(at_ms), &patient, what, author]),
             before_ms: at_ms - 1,
         };
         latest.push(line(last.at_ms, state, author));
         // List earlier changes too: after two wrong changes, the person must go back to before the first.
         let earlier = histories.get(&last.object_id).into_iter().flat_map(|found| found.earlier_changes(since_ms));
-        latest.extend(
-            earlier.map(|(version, action)| line(version.at_ms, action, booking_history::author_name(version))),
-        );
+        latest.extend(earlier.map(|(version, action)| line(version.at_ms, action, author_name(version))));
     }
     latest.sort_by_key(|one| Reverse(one.before_ms));
     Ok(latest)
 }
 
 async fn fetch_plan(req: &StaffRequest, day: Date, at_ms: i64) -> Result<RestorePlan, Problem> {
-    if at_ms > time::now_ms() {
-        return Err(Problem::invalid("Essa hora ainda não chegou."));
-    }
+    refuse_if(at_ms > time::now_ms(), "Essa hora ainda não chegou.")?;
     Ok(req.client.plan_restore(v1::PlanRestoreRequest { scope: Some(day_restore_scope(req, day)?), at_ms }).await?)
 }
 
@@ -211,8 +195,8 @@ impl PlanItem {
     fn new(item: &v1::RestoreItem, req: &StaffRequest, directory: &Directory, patients: &PatientList) -> Self {
         let described = |booking: &Option<v1::Appointment>| {
             let booking = booking.clone().unwrap_or_default();
-            let place = booking_history::format_slot(req, directory, &booking.slot.clone().unwrap_or_default());
-            booking_history::join_parts(&[&place, words::state_label(booking.state())])
+            let place = format_slot(req, directory, &booking.slot.clone().unwrap_or_default());
+            join_parts(&[&place, words::state_label(booking.state())])
         };
         let (now, then) = (described(&item.now), described(&item.then));
         let outcome = match item.action() {
@@ -229,17 +213,17 @@ impl PlanItem {
             now,
             outcome,
             stays: item.action() == RestoreAction::Leave,
-            changed: booking_history::join_parts(&[&req.zone.date_time(item.changed_ms), &item.changed_by]),
+            changed: join_parts(&[&req.zone.date_time(item.changed_ms), &item.changed_by]),
         }
     }
 }
 
 impl UndoDayPage<'_> {
-    fn title(&self) -> String {
-        self.req.zone.long_date(self.day)
-    }
-
     fn target_time(&self) -> String {
         self.req.zone.date_time(self.at_ms)
+    }
+
+    fn title(&self) -> String {
+        self.req.zone.long_date(self.day)
     }
 }

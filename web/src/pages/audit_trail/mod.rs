@@ -2,11 +2,11 @@
 
 mod summary;
 
-use super::shared::patients;
 use crate::cluster::service_state::ServiceState;
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::common::time;
+use crate::pages::shared::patients::read_patient;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
@@ -28,7 +28,7 @@ type TrailRow = [String; COLUMNS.len()];
 #[derive(Template)]
 #[template(path = "trail.html")]
 struct AuditTrailPage<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     name: String,
     is_detailed: bool,
     /// The single accesses, newest first. Empty unless the page is detailed.
@@ -42,14 +42,8 @@ struct AuditTrailPage<'a> {
 pub(super) async fn show(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let is_detailed = fields.get("ver") == "tudo";
-    let mut page = AuditTrailPage {
-        fields,
-        name: String::new(),
-        is_detailed,
-        rows: Vec::new(),
-        days: Vec::new(),
-        gaps: Vec::new(),
-    };
+    let name = String::new();
+    let mut page = AuditTrailPage { req: &req, name, is_detailed, rows: vec![], days: vec![], gaps: vec![] };
     // An auditor sees no names of patients, and types an id.
     if !fields.has("paciente") && req.has_role(ClientRole::Auditor) {
         return req.page("Acessos", &page);
@@ -62,7 +56,7 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
         page.days = summary::summarize_by_day(&accesses, &req.zone);
     }
     if req.offers_page("/pacientes") {
-        page.name = match patients::read_patient(&req, fields.id("paciente")?).await {
+        page.name = match read_patient(&req, fields.id("paciente")?).await {
             // The audit trail outlives the patient's data.
             Err(problem) if problem.is_erased() => "um paciente eliminado ou oculto".to_owned(),
             other => other?.name,
@@ -91,23 +85,17 @@ pub(super) async fn export_csv(req: StaffRequest) -> PageResult {
 /// Returns the accesses for the period and person in the URL, oldest first, and the reasons why some may be missing.
 async fn read_accesses(req: &StaffRequest) -> Result<(Vec<v1::Access>, Vec<String>), Problem> {
     let fields = &req.http.fields;
-    let day = |name| fields.has(name).then(|| fields.parsed::<Date>(name)).transpose();
     let midnight = |day: Date| req.zone.to_instant_ms(day, Time::MIN);
-    let since_ms = day("de")?.map(midnight).transpose()?.unwrap_or(0).max(0);
-    let until_ms = day("ate")?.map(|last| midnight(time::add_days(last, 1))).transpose()?.unwrap_or(i64::MAX);
-    if until_ms <= since_ms {
-        return Err(Problem::invalid("O período termina antes de começar."));
-    }
+    let since_ms = fields.optional("de")?.map(midnight).transpose()?.unwrap_or(0).max(0);
+    let until_ms =
+        fields.optional("ate")?.map(|last| midnight(time::add_days(last, 1))).transpose()?.unwrap_or(i64::MAX);
+    refuse_if(until_ms <= since_ms, "O período termina antes de começar.")?;
     // Evidence must be complete, so it does not come from a node that is cut off.
     if req.http.cluster_view.service_state == ServiceState::Provisional {
         return Err(Problem::needs_majority());
     }
-    let request = v1::ListAccessesRequest {
-        read: Some(LINEARIZABLE),
-        patient_id: fields.id("paciente")?,
-        since_ms,
-        after_sequence: 0,
-    };
+    let patient_id = fields.id("paciente")?;
+    let request = v1::ListAccessesRequest { read: Some(LINEARIZABLE), patient_id, since_ms, after_sequence: 0 };
     let (mut accesses, gaps) = req.client_for_all_units()?.patient_accesses_with_gaps(request).await?;
     let is_asked = |entry: &v1::AuditEntry| {
         (since_ms..until_ms).contains(&action_time_ms(entry))
@@ -120,7 +108,7 @@ async fn read_accesses(req: &StaffRequest) -> Result<(Vec<v1::Access>, Vec<Strin
 impl AuditTrailPage<'_> {
     /// The address of another view of the same patient. `changed` replaces the fields of this one.
     fn view_href(&self, path: &str, changed: &[(&str, &str)]) -> String {
-        let kept = ["paciente", "de", "ate", "quem"].map(|name| (name, self.fields.get(name)));
+        let kept = ["paciente", "de", "ate", "quem"].map(|name| (name, self.req.http.fields.get(name)));
         let kept = kept.into_iter().filter(|(name, _)| !changed.iter().any(|(other, _)| other == name));
         let pairs = kept.chain(changed.iter().copied()).filter(|(_, value)| !value.is_empty());
         format!("{path}?{}", form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish())

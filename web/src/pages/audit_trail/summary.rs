@@ -55,12 +55,9 @@ pub(super) fn summarize_by_day(accesses: &[v1::Access], zone: &Zone) -> Vec<DayS
         let mut lines: Vec<ActorSummary> = lines.into_values().collect();
         lines.sort_by_key(|line| (line.weight, line.is_program, line.first_ms));
         for line in &mut lines {
-            let is_one_minute = zone.clock_time(line.first_ms) == zone.clock_time(line.last_ms);
-            line.time = if is_one_minute {
-                zone.clock_time(line.first_ms)
-            } else {
-                zone.time_range(line.first_ms, line.last_ms)
-            };
+            let first = zone.clock_time(line.first_ms);
+            let is_one_minute = first == zone.clock_time(line.last_ms);
+            line.time = if is_one_minute { first } else { zone.time_range(line.first_ms, line.last_ms) };
         }
         DaySummary { date, lines }
     };
@@ -100,7 +97,7 @@ impl AccessCategory {
 
 impl DaySummary {
     pub(super) fn title(&self) -> String {
-        format!("{} de {}", time::weekday_and_date(self.date), self.date.year())
+        time::date_with_year(self.date)
     }
 }
 

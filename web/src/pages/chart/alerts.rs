@@ -65,17 +65,12 @@ impl ChartAlerts {
         // These kinds of gap get their own sentences, with links.
         let has_own_line =
             |gap: &v1::Gap| matches!(gap.kind(), GapKind::Pending | GapKind::SameCpf | GapKind::Duplicate);
-        let gaps = crate::session::gaps::describe_gaps_for_staff(
-            req,
-            &Vec::from_iter(chart.gaps.iter().filter(|gap| !has_own_line(gap)).cloned()),
-        );
+        let other_gaps = Vec::from_iter(chart.gaps.iter().filter(|gap| !has_own_line(gap)).cloned());
+        let gaps = crate::session::gaps::describe_gaps_for_staff(req, &other_gaps);
+        let digest = || alerts_digest(pinned.iter().map(|it| &it.head), &chart.gaps);
         let mut top = Self {
             duplicates: duplicate_charts(chart),
-            digest: if chart.more_pinned {
-                String::new()
-            } else {
-                alerts_digest(pinned.iter().map(|it| &it.head), &chart.gaps)
-            },
+            digest: if chart.more_pinned { String::new() } else { digest() },
             has_more: chart.more_pinned,
             has_pending: chart.has_pending,
             is_whole: chart.gaps.is_empty() && gaps.is_empty() && !chart.more_pinned,
@@ -91,15 +86,12 @@ impl ChartAlerts {
         if !top.alerts.iter().any(|(_, entry)| entry.head.kind == ALLERGY) {
             let may_have =
                 !top.possible_allergies.is_empty() || top.duplicates.iter().any(|it| it.has_allergy == Some(true));
-            let answer = if may_have {
-                AllergyAnswer::in_doubt()
-            } else {
-                AllergyAnswer::from_denial(chart.denial.as_ref(), &req.zone)
-            };
-            let is_fresh = chart.denial.as_ref().is_some_and(|it| !it.imported && !it.over_a_year_old);
+            let denial = chart.denial.as_ref();
+            let is_fresh = denial.is_some_and(|it| !it.imported && !it.over_a_year_old);
             top.offers_denial = !may_have && !is_fresh && req.is_clinician();
-            top.denial_id = chart.denial.as_ref().map(|it| id_text(&it.record_id)).unwrap_or_default();
-            top.answer = Some(answer);
+            top.denial_id = denial.map(|it| id_text(&it.record_id)).unwrap_or_default();
+            top.answer =
+                Some(if may_have { AllergyAnswer::in_doubt() } else { AllergyAnswer::from_denial(denial, &req.zone) });
         } else {
             // "No drug allergy" must not stand beside penicillin.
             top.remarks.clear();

@@ -3,6 +3,7 @@
 use crate::common::fields::id_text;
 use crate::common::time;
 use crate::pages::files::{consents, photos};
+use crate::pages::shared::patients::PatientView;
 use crate::pages::shared::words;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -41,10 +42,7 @@ struct NewestFiles {
 }
 
 impl<'a> ChartCards<'a> {
-    pub(crate) async fn read(
-        req: &'a StaffRequest,
-        patient_view: &crate::pages::shared::patients::PatientView,
-    ) -> Self {
+    pub(crate) async fn read(req: &'a StaffRequest, patient_view: &PatientView) -> Self {
         let patient = &patient_view.stored.id;
         let duplicates = patient_view.merged_ids();
         let consents =
@@ -58,16 +56,9 @@ impl<'a> ChartCards<'a> {
     }
 
     fn upload_form(&self) -> photos::PhotoUploadForm<'_> {
-        let req = self.req;
         let has_consent = self.consents.iter().flatten().any(consents::is_valid_for_images);
-        photos::PhotoUploadForm {
-            req,
-            fields: &req.http.fields,
-            patient: &self.patient,
-            duplicates: self.duplicates.clone(),
-            page: "/prontuario",
-            has_consent,
-        }
+        let duplicates = self.duplicates.clone();
+        photos::PhotoUploadForm { req: self.req, patient: &self.patient, duplicates, page: "/prontuario", has_consent }
     }
 
     /// Whether the patient has revoked the consent to share between units, and has given no newer one.

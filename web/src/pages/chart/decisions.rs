@@ -1,7 +1,7 @@
 //! A clinician's decisions about the items and the columns that an import has left on a chart.
 
-use crate::common::problem::{PageResult, Problem};
-use crate::session::staff_request::StaffRequest;
+use crate::common::problem::{PageResult, Problem, deny_unless};
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use plantao_client::Id;
 use plantao_client::services::LOCAL;
 use plantao_fhir::readable;
@@ -18,19 +18,14 @@ pub(crate) async fn decide_held_item(req: StaffRequest) -> PageResult {
         };
         let item = v1::HeldItem { id: fields.id("item")?, patient_id: fields.id("cadastro")?, ..Default::default() };
         req.client.settle_held(v1::SettleHeldRequest { verdict: verdict.into(), items: vec![item] }).await?;
-        crate::session::menu::import_tasks::clear_cached_count(&req);
+        req.http.app.held_records.clear();
         Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
     };
-    match req.run_majority_change(deciding).await {
-        Err(problem) => super::overview::show(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(deciding).await.or_show(req, super::overview::show).await
 }
 
 pub(crate) async fn review_imported_column(req: StaffRequest) -> PageResult {
-    if !req.is_clinician() {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.is_clinician())?;
     let deciding = async {
         let fields = &req.http.fields;
         let query =
@@ -43,8 +38,5 @@ pub(crate) async fn review_imported_column(req: StaffRequest) -> PageResult {
         req.track_write(req.client.note_source(request).await?);
         Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
     };
-    match req.run_majority_change(deciding).await {
-        Err(problem) => super::overview::show(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(deciding).await.or_show(req, super::overview::show).await
 }

@@ -1,13 +1,13 @@
 //! The second half of *Salvar e concluir*: the booking that the field `concluir` names becomes *Atendido*.
 
-use crate::common::problem::Problem;
+use crate::common::problem::{Problem, refuse_if};
 use crate::pages::shared::agenda_view::AgendaView;
-use crate::pages::shared::{booking_history, patients, words};
+use crate::pages::shared::booking_history::{read_booking, set_booking_state};
+use crate::pages::shared::patients::read_patient;
+use crate::pages::shared::words;
 use crate::session::receipts::{Receipt, Undo, UndoStep};
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Id;
-use plantao_client::services::LOCAL;
-use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Closed};
 
 const OTHER_PATIENT: &str = "Este agendamento é de outro paciente.";
@@ -36,14 +36,11 @@ pub(crate) async fn finish_booking(req: &StaffRequest) -> Result<String, Problem
 /// Closes the booking from its current version, because reception may have checked the patient in while the chart was open.
 async fn close_booking(req: &StaffRequest) -> Result<Receipt, Problem> {
     let (id, patient) = (req.http.fields.id("concluir")?, req.http.fields.id("paciente")?);
-    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
-    let booking = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
+    let booking = read_booking(&req.client, id.clone()).await?.unwrap_or_default();
     // The booking may belong to a registration that was merged into this one.
-    if booking.patient_id != patient
-        && patients::read_patient(req, booking.patient_id.clone()).await?.stored.id != patient
-    {
-        return Err(Problem::invalid(OTHER_PATIENT));
-    }
+    let is_own =
+        booking.patient_id == patient || read_patient(req, booking.patient_id.clone()).await?.stored.id == patient;
+    refuse_if(!is_own, OTHER_PATIENT)?;
     let slot = booking.slot.clone().unwrap_or_default();
     let steps: &[_] = match booking.state() {
         Closed => &[],
@@ -56,20 +53,9 @@ async fn close_booking(req: &StaffRequest) -> Result<Receipt, Problem> {
     };
     let mut version = booking.version;
     for &state in steps {
-        let request = v1::ChangeAppointmentStateRequest {
-            appointment_id: id.clone(),
-            seen_version: version,
-            state: state.into(),
-            ..Default::default()
-        };
-        version = req.track_write(req.client.change_appointment_state(request).await?).version;
+        version = set_booking_state(req, id.clone(), version, state, "").await?;
     }
     let back = UndoStep { booking: id.clone(), seen_version: version, target_version: booking.version };
-    Ok(Receipt {
-        action: words::state_label(Closed),
-        booking: id,
-        detail: booking_history::format_slot_time(req, &slot),
-        undo: (!steps.is_empty()).then(|| Undo::Bookings(vec![back])),
-        ..Receipt::default()
-    })
+    let undo = (!steps.is_empty()).then(|| Undo::Bookings(vec![back]));
+    Ok(Receipt { undo, ..Receipt::of_booking(req, words::state_label(Closed), id, &slot) })
 }

@@ -6,7 +6,7 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_fhir::readable::RecordSummary;
 use plantao_net::time::TIME_MS_MIN;
-use plantao_proto::public::v1::{self, HeldReason};
+use plantao_proto::public::v1::{self, HeldReason, OpenChartResponse};
 
 #[derive(Template)]
 #[template(path = "held.html")]
@@ -30,14 +30,9 @@ pub(crate) struct HeldItemView {
 }
 
 impl HeldItems {
-    pub(crate) fn new(
-        req: &StaffRequest,
-        places: &UnitDirectory,
-        patient: &str,
-        chart: &mut v1::OpenChartResponse,
-    ) -> Self {
+    pub(crate) fn new(req: &StaffRequest, units: &UnitDirectory, patient: &str, chart: &mut OpenChartResponse) -> Self {
         let items: Vec<HeldItemView> =
-            std::mem::take(&mut chart.held).into_iter().map(|item| HeldItemView::new(places, item)).collect();
+            std::mem::take(&mut chart.held).into_iter().map(|item| HeldItemView::new(units, item)).collect();
         let unlisted = (chart.held_count as usize).saturating_sub(items.len());
         Self { patient: patient.to_owned(), items, unlisted, may_decide: req.works_fully() }
     }
@@ -64,15 +59,8 @@ impl HeldItemView {
         let zone = places.zone(&item.unit_id);
         let day = item.record.as_ref().filter(|it| it.authored_ms != TIME_MS_MIN).map(|it| zone.date(it.authored_ms));
         let source = (!item.source.is_empty()).then(|| format!("origem {}", item.source));
-        Self {
-            id: id_text(&item.id),
-            owner: id_text(&item.patient_id),
-            why,
-            about: source.into_iter().chain(day).collect::<Vec<_>>().join(" · "),
-            summary: item
-                .record
-                .as_ref()
-                .map(|it| RecordSummary::from_document(&it.kind, &it.document, it.authored_ms, &zone)),
-        }
+        let about = source.into_iter().chain(day).collect::<Vec<_>>().join(" · ");
+        let summary = item.record.map(|it| RecordSummary::from_document(&it.kind, &it.document, it.authored_ms, &zone));
+        Self { id: id_text(&item.id), owner: id_text(&item.patient_id), why, about, summary }
     }
 }

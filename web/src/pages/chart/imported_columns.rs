@@ -3,7 +3,6 @@
 
 use crate::common::problem::Problem;
 use crate::pages::shared::patient_bookings::PatientBookings;
-use crate::pages::shared::patients;
 use crate::pages::shared::patients::PatientView;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -70,13 +69,7 @@ impl ImportedColumns {
         patient: &PatientView,
         visits: &PatientBookings,
     ) -> Result<Self, Problem> {
-        let mut duplicates = Vec::new();
-        for id in &patient.stored.duplicate_ids {
-            match patients::read_registration(req, id.clone(), 0).await {
-                Err(problem) if problem.is_erased() => {}
-                other => duplicates.push(other?),
-            }
-        }
+        let duplicates = patient.read_duplicates(req).await?;
         let mut columns = Vec::new();
         for registration in [patient].into_iter().chain(&duplicates) {
             let all = readable::extra_facts(&registration.own_demographics().document);

@@ -52,9 +52,8 @@ impl NoteKind {
     }
 
     fn from_resource(resource: &Value) -> Option<Self> {
-        [Self::Progress, Self::Allergy, Self::Medicine]
-            .into_iter()
-            .find(|note| resource["resourceType"] == note.resource_type())
+        let all = [Self::Progress, Self::Allergy, Self::Medicine];
+        all.into_iter().find(|note| resource["resourceType"] == note.resource_type())
     }
 
     /// Returns the names of the FHIR fields for the note's first line and for its other lines.

@@ -8,16 +8,16 @@ use super::held_items::HeldItems;
 use super::imported_columns::ImportedColumns;
 use super::notes::{self, NoteKind};
 use super::record::{self, RecordView};
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::common::time;
 use crate::pages::shared::agenda_view::AgendaView;
 use crate::pages::shared::patient_bookings::{BookingListLimits, PatientBookings};
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
-use crate::pages::shared::patients::PatientView;
+use crate::pages::shared::patients::{PatientView, read_patient};
+use crate::pages::shared::separation;
 use crate::pages::shared::units::UnitDirectory;
-use crate::pages::shared::{patients, separation};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -38,7 +38,7 @@ const SENT_MS_MAX: i64 = 60 * 60_000;
 #[derive(Template)]
 #[template(path = "chart.html")]
 struct ChartPage<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     header: PatientHeader<'a>,
     patient: &'a PatientView,
     /// The booking that *Salvar e concluir* closes.
@@ -78,7 +78,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 
 async fn show_open_chart(req: &StaffRequest) -> PageResult {
     let fields = &req.http.fields;
-    let patient = patients::read_patient(req, fields.id("paciente")?).await?;
+    let patient = read_patient(req, fields.id("paciente")?).await?;
     let request = v1::OpenChartRequest {
         read: Some(LOCAL),
         patient_id: patient.stored.id.clone(),
@@ -87,9 +87,8 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
     };
     let mut chart = match req.client.open_chart(request).await.map_err(Problem::from) {
         Err(problem) if problem.status == StatusCode::FORBIDDEN && req.is_clinician() && !fields.has("texto") => {
-            return Ok(
-                (problem.status, req.page("Pacientes", &ClosedChartPage { req, patient: &patient })?).into_response()
-            );
+            let page = req.page("Pacientes", &ClosedChartPage { req, patient: &patient })?;
+            return Ok((problem.status, page).into_response());
         }
         other => other?,
     };
@@ -106,9 +105,11 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
     let held = HeldItems::new(req, &places, &patient.id, &mut chart);
     let entry = |record| RecordView::new(req, &places, record);
     let pinned = std::mem::take(&mut chart.pinned).into_iter().map(entry).collect();
+    let mut header = PatientHeader::new(req, &patient, PatientTab::Chart);
+    header.today = today.as_ref();
     let page = ChartPage {
-        fields,
-        header: PatientHeader::new(req, &patient, PatientTab::Chart).with_todays_booking(today.as_ref()),
+        req,
+        header,
         unfinished: today.as_ref().and_then(|today| today.unfinished.as_deref()),
         patient: &patient,
         warns_of_merge: separation::has_wrong_merge_warning(&chart.gaps),
@@ -140,8 +141,7 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
             let fix = "Confira abaixo. Para mudá-la, use Corrigir. Salvar de novo acrescenta uma segunda evolução.";
             show(req.with_problem(Problem::new(problem.status, what, fix))).await
         }
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
+        outcome => outcome.or_show(req, show).await,
     }
 }
 
@@ -186,11 +186,8 @@ fn new_record(
 }
 
 async fn record_no_known_allergy(req: &StaffRequest) -> Result<(), Problem> {
-    match req
-        .client
-        .add_record(new_record(req, req.http.fields.id("nega")?, NoteKind::Allergy, notes::no_known_allergy_document)?)
-        .await
-    {
+    let request = new_record(req, req.http.fields.id("nega")?, NoteKind::Allergy, notes::no_known_allergy_document)?;
+    match req.client.add_record(request).await {
         // The button was pressed twice.
         Err(error) if error.code() == Some(code::ALREADY_EXISTS) => req.wait_for_confirmed_writes().await,
         written => _ = req.track_write(written?),
@@ -215,10 +212,7 @@ async fn add_note(req: &StaffRequest) -> Result<(), Problem> {
     let first = req.client.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version: 1 }).await?;
     let is_same_kind =
         first.head.is_some_and(|head| head.kind == note.resource_type() && head.patient_id == patient.to_wire());
-    if is_same_kind && notes::editable_text(&first.document) == written {
-        return Ok(());
-    }
-    Err(Problem::id_in_use())
+    if is_same_kind && notes::editable_text(&first.document) == written { Ok(()) } else { Err(Problem::id_in_use()) }
 }
 
 /// Returns the note's time: the current time, or the earlier time typed for a note that is copied from handwriting.
@@ -227,31 +221,19 @@ fn authored_ms(req: &StaffRequest) -> Result<i64, Problem> {
     let now = time::now_ms();
     if !fields.has("data") && !fields.has("horario") {
         // The service worker may send a note to two units. Using the time of the click makes both store an identical record.
-        return Ok(fields
-            .parsed::<i64>("enviado")
-            .ok()
-            .filter(|sent| (now - SENT_MS_MAX..=now + AHEAD_MS_MAX).contains(sent))
-            .unwrap_or(now));
+        let sent = fields.parsed::<i64>("enviado").ok();
+        return Ok(sent.filter(|sent| (now - SENT_MS_MAX..=now + AHEAD_MS_MAX).contains(sent)).unwrap_or(now));
     }
     let day = if fields.has("data") { fields.parsed("data")? } else { req.zone.today() };
-    if !fields.has("horario") {
-        return Err(Problem::invalid("Falta a hora da evolução."));
-    }
+    refuse_if(!fields.has("horario"), "Falta a hora da evolução.")?;
     let typed = req.zone.to_instant_ms(day, fields.parsed("horario")?)?;
-    if typed > now + AHEAD_MS_MAX {
-        return Err(Problem::invalid("A data da evolução está no futuro."));
-    }
+    refuse_if(typed > now + AHEAD_MS_MAX, "A data da evolução está no futuro.")?;
     Ok(typed)
 }
 
 async fn declare_emergency_access(req: &StaffRequest) -> Result<String, Problem> {
     let patient: Id = req.http.fields.parsed("paciente")?;
-    req.client
-        .break_glass(v1::BreakGlassRequest {
-            header: None,
-            patient_id: patient.to_wire(),
-            reason: req.http.fields.get("motivo").into(),
-        })
-        .await?;
+    let reason = req.http.fields.get("motivo").into();
+    req.client.break_glass(v1::BreakGlassRequest { header: None, patient_id: patient.to_wire(), reason }).await?;
     Ok(format!("/prontuario?paciente={patient}"))
 }

@@ -2,12 +2,12 @@
 
 use super::notes;
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::pages::files::download::send_attachment;
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
-use crate::pages::shared::patients;
+use crate::pages::shared::patients::{PatientView, read_patient};
 use crate::pages::shared::units::UnitDirectory;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
 use futures_util::future::try_join_all;
@@ -114,7 +114,7 @@ const fn version_number(head: &v1::RecordHead) -> u32 {
 #[derive(Template)]
 #[template(path = "record.html")]
 struct RecordPage<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     header: PatientHeader<'a>,
     current: RecordView,
     /// The earlier versions, newest first.
@@ -124,11 +124,11 @@ struct RecordPage<'a> {
 #[derive(Template)]
 #[template(path = "unsaved.html")]
 struct UnsavedTextPage<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    let (patient, current, earlier) = match read_record_versions(&req).await {
+    let (patient, current, earlier) = match read_versions(&req).await {
         Err(_) if req.http.problem.is_some() && req.http.fields.has("texto") => return unsaved_text_page(&req),
         other => other?,
     };
@@ -137,24 +137,22 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     fields.set_if_empty("situacao", if current.summary.has_ended { "encerrado" } else { "vale" });
     fields.set_if_empty("versao", current.head.version);
     let header = PatientHeader::new(&req, &patient, PatientTab::Chart);
-    req.page("Pacientes", &RecordPage { fields: &req.http.fields, header, current, earlier })
+    req.page("Pacientes", &RecordPage { req: &req, header, current, earlier })
 }
 
 /// Renders a fallback page that keeps the text for resubmission, when a write failed and the form's page cannot be read either.
 pub(super) fn unsaved_text_page(req: &StaffRequest) -> PageResult {
-    req.page("Pacientes", &UnsavedTextPage { fields: &req.http.fields })
+    req.page("Pacientes", &UnsavedTextPage { req })
 }
 
-async fn read_record_versions(
-    req: &StaffRequest,
-) -> Result<(patients::PatientView, RecordView, Vec<RecordView>), Problem> {
+async fn read_versions(req: &StaffRequest) -> Result<(PatientView, RecordView, Vec<RecordView>), Problem> {
     let current = read_version(req, 0).await?;
     let head = current.head.clone().unwrap_or_default();
     let newest = version_number(&head);
     let numbers = (1..newest).rev().filter(|number| *number == 1 || newest - number <= VERSIONS_SHOWN);
     let earlier = try_join_all(numbers.map(|number| read_version(req, number)).collect::<Vec<_>>()).await?;
     let first_author = earlier.last().unwrap_or(&current).author_name.clone();
-    let patient = patients::read_patient(req, head.patient_id).await?;
+    let patient = read_patient(req, head.patient_id).await?;
     let places = UnitDirectory::read(req).await?;
     let entry = |v1::GetRecordResponse { head, document, reason, author_name, .. }| {
         let first_author_name = first_author.clone();
@@ -178,8 +176,7 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
                 "O que você digitou ainda não foi salvo. Confira a versão atual, abaixo, antes de repetir.".to_owned();
             show(req.with_problem(Problem { fix, ..problem })).await
         }
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
+        outcome => outcome.or_show(req, show).await,
     }
 }
 
@@ -205,14 +202,9 @@ async fn change_record(req: &StaffRequest) -> Result<String, Problem> {
     let corrected = corrected_document(req, &head, &document)?;
     let reason = typed_reason(fields, "motivo")?;
     if corrected != document {
-        let request = v1::AmendRecordRequest {
-            header: None,
-            record_id,
-            seen_version,
-            reason,
-            document: corrected,
-            authored_ms: None,
-        };
+        let document = corrected;
+        let request =
+            v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document, authored_ms: None };
         req.track_write(client.amend_record(request).await?);
     } else if head.version == seen_version {
         return Err(Problem::invalid("A correção é igual ao que já está no prontuário."));
@@ -232,9 +224,8 @@ fn corrected_document(req: &StaffRequest, head: &v1::RecordHead, document: &[u8]
     if fields.has("situacao") && shall_end != has_ended(&corrected) {
         corrected = notes::with_ended_status(&corrected, shall_end).unwrap_or(corrected);
         // The status may not take effect, because another field, such as an end date, can also end the record.
-        if shall_end != has_ended(&corrected) {
-            return Err(Problem::invalid("Este registro não pode voltar a valer. Escreva um novo no prontuário."));
-        }
+        let what = "Este registro não pode voltar a valer. Escreva um novo no prontuário.";
+        refuse_if(shall_end != has_ended(&corrected), what)?;
     }
     check_document_size(corrected)
 }

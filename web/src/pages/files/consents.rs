@@ -4,11 +4,12 @@
 use super::list;
 use super::list::FileView;
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless, refuse_if};
 use crate::common::time::{add_days, now_ms};
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
-use crate::pages::shared::patients;
-use crate::session::staff_request::StaffRequest;
+use crate::pages::shared::patients::read_patient;
+use crate::pages::shared::separation::check_patients_still_merged;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use crate::upload::{self, StoreAs, Upload, UploadedFile, UploadedFiles};
 use askama::Template;
 use axum::body::Bytes;
@@ -23,7 +24,7 @@ use plantao_fhir::readable::RecordSummary;
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_net::identity::ClientRole;
 use plantao_proto::provisional::is_provisional;
-use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
+use plantao_proto::public::v1::{self, Consent, Purpose, list_files_request::Of};
 use plantao_text::code;
 use std::collections::BTreeSet;
 
@@ -41,7 +42,7 @@ const VALID_BADGE: (&str, &str) = ("Válido", "good");
 
 struct ConsentRow {
     id: String,
-    consent: v1::Consent,
+    consent: Consent,
     purposes: String,
     period: String,
     state: &'static str,
@@ -58,7 +59,6 @@ struct ConsentRow {
 #[template(path = "consents.html")]
 struct ConsentsPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     header: String,
     address: String,
     duplicates: String,
@@ -80,18 +80,19 @@ impl ConsentsPage<'_> {
     /// Whether the person has just revoked a consent, and another consent keeps the photographs accessible despite a revoked one.
     fn is_revoked_in_part(&self) -> bool {
         let is_withdrawn = |row: &ConsentRow| row.consent.revoked && has_images_purpose(&row.consent);
-        self.fields.get("feito") == "revogar" && self.image_consent_count() > 0 && self.rows.iter().any(is_withdrawn)
+        let has_revoked = self.req.http.fields.get("feito") == "revogar";
+        has_revoked && self.image_consent_count() > 0 && self.rows.iter().any(is_withdrawn)
     }
 
     /// Returns each purpose's form value, its caption, and whether it is ticked.
     fn purpose_options(&self) -> Vec<(&'static str, &'static str, bool)> {
-        let ticked = ticked_purposes(self.fields);
+        let ticked = ticked_purposes(&self.req.http.fields);
         PURPOSES.iter().map(|(purpose, value, caption)| (*value, *caption, ticked.contains(purpose))).collect()
     }
 }
 
 /// Returns the label and CSS class of the consent's state.
-fn state_badge(consent: &v1::Consent) -> (&'static str, &'static str) {
+fn state_badge(consent: &Consent) -> (&'static str, &'static str) {
     match now_ms() {
         _ if consent.revoked => ("Revogado", "bad"),
         now if now < consent.valid_from_ms => ("Ainda não vale", "mute"),
@@ -100,16 +101,16 @@ fn state_badge(consent: &v1::Consent) -> (&'static str, &'static str) {
     }
 }
 
-fn purpose_captions(consent: &v1::Consent) -> String {
+fn purpose_captions(consent: &Consent) -> String {
     let named = PURPOSES.iter().filter(|(purpose, ..)| consent.purposes().any(|given| given == *purpose));
     Vec::from_iter(named.map(|(.., caption)| *caption)).join(" · ")
 }
 
-fn has_images_purpose(consent: &v1::Consent) -> bool {
+fn has_images_purpose(consent: &Consent) -> bool {
     consent.purposes().any(|purpose| purpose == Purpose::ClinicalImages)
 }
 
-pub(crate) fn is_valid_for_images(consent: &v1::Consent) -> bool {
+pub(crate) fn is_valid_for_images(consent: &Consent) -> bool {
     state_badge(consent) == VALID_BADGE && has_images_purpose(consent)
 }
 
@@ -126,34 +127,23 @@ impl ConsentRow {
         is_valid_for_images(&self.consent)
     }
 
-    fn new(req: &StaffRequest, consent: v1::Consent, documents: &[v1::File]) -> Self {
+    fn new(req: &StaffRequest, consent: Consent, documents: &[v1::File]) -> Self {
         let mut period = format!("Desde {}", req.zone.date(consent.valid_from_ms));
         if consent.valid_until_ms != 0 {
             period += &format!(" até {}", req.zone.date(consent.valid_until_ms - 1));
         }
         let sent: serde_json::Value = serde_json::from_slice(&consent.document).unwrap_or_default();
-        let source = [&sent["sourceAttachment"]["url"], &sent["sourceReference"]["reference"]]
-            .into_iter()
-            .find_map(referenced_file_id);
-        let is_its_consent_form = |file: &&v1::File| {
-            file.stored
-                .as_ref()
-                .is_some_and(|it| it.consent_id == consent.id || source.is_some_and(|id| it.id == id.to_wire()))
-        };
+        let references = [&sent["sourceAttachment"]["url"], &sent["sourceReference"]["reference"]];
+        let source = references.into_iter().find_map(referenced_file_id);
+        let is_source = |it: &v1::Image| it.consent_id == consent.id || source.is_some_and(|id| it.id == id.to_wire());
+        let forms = documents.iter().filter(|file| file.stored.as_ref().is_some_and(is_source));
+        let embedded = RecordSummary::from_document("", &consent.document, 0, &req.zone).files;
         let (state, tone) = state_badge(&consent);
         Self {
             id: id_text(&consent.id),
             purposes: purpose_captions(&consent),
-            consent_forms: documents
-                .iter()
-                .filter(is_its_consent_form)
-                .map(|file| FileView::new(req, file.clone()))
-                .collect(),
-            inline_consent_forms: RecordSummary::from_document("", &consent.document, 0, &req.zone)
-                .files
-                .into_iter()
-                .map(|it| it.title)
-                .collect(),
+            consent_forms: forms.map(|file| FileView::new(req, file.clone())).collect(),
+            inline_consent_forms: embedded.into_iter().map(|it| it.title).collect(),
             may_revoke: !consent.revoked && req.can_write(),
             may_attach: !consent.revoked && req.is_clinician() && list::may_write_in(req, &consent.unit_id),
             period,
@@ -176,10 +166,10 @@ async fn list_consents(
     patient_id: Bytes,
     read: v1::ReadOptions,
     purpose: ListPurpose,
-) -> Result<Vec<v1::Consent>, Problem> {
+) -> Result<Vec<Consent>, Problem> {
     let to_revoke = purpose == ListPurpose::Revoke;
     let request = v1::ListConsentsRequest { read: Some(read), patient_id, page: None, to_revoke };
-    let mut all: Vec<v1::Consent> = req.client.consents(request).try_collect().await?;
+    let mut all: Vec<Consent> = req.client.consents(request).try_collect().await?;
     all.sort_by_key(|consent| (consent.revoked, std::cmp::Reverse(consent.valid_from_ms)));
     Ok(all)
 }
@@ -219,10 +209,9 @@ pub(super) async fn mention_saved_consent(req: &StaffRequest, consent: Id, probl
     req.wait_for_confirmed_writes().await;
     let request = v1::GetConsentRequest { read: Some(LOCAL), consent_id: consent.to_wire() };
     let Ok(Some(stored)) = req.client.get_consent(request).await.map(|found| found.consent) else { return problem };
-    let saved = format!(
-        "Este termo já foi registrado, e vale para: {}. Se saiu errado, revogue-o em Termos e registre outro.",
-        purpose_captions(&stored)
-    );
+    let purposes = purpose_captions(&stored);
+    let advice = "Se saiu errado, revogue-o em Termos e registre outro.";
+    let saved = format!("Este termo já foi registrado, e vale para: {purposes}. {advice}");
     match problem.code {
         Some(code::ALREADY_EXISTS) => Problem::new(problem.status, "As novas opções não foram salvas.", &saved),
         _ => Problem { fix: format!("{} {saved}", problem.fix), ..problem },
@@ -237,12 +226,11 @@ pub(crate) async fn grant_consent(
     signed: Date,
     last_day: Option<Date>,
 ) -> Result<Id, Problem> {
-    let fields = &req.http.fields;
     let start_of = |day| req.zone.to_instant_ms(day, Time::midnight());
     let request = v1::GrantConsentRequest {
         header: None,
         consent_id: id.to_wire(),
-        patient_id: fields.id("paciente")?,
+        patient_id: req.http.fields.id("paciente")?,
         unit_id: req.unit.id.clone(),
         purposes: purposes.into_iter().map(Into::into).collect(),
         valid_from_ms: start_of(signed)?,
@@ -282,23 +270,21 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 async fn render_page(req: &StaffRequest) -> PageResult {
-    let fields = &req.http.fields;
     let patient_id = req.http.fields.id("paciente")?;
     let whole = match req.has_any_role(&[ClientRole::Clinician, ClientRole::Dpo]) {
-        true => Box::pin(read_consents_and_forms(req, &patient_id)).await,
+        true => Box::pin(read_with_forms(req, &patient_id)).await,
         false => Err(Problem::denied()),
     };
     let is_brief = whole.as_ref().is_err_and(|problem| problem.status == StatusCode::FORBIDDEN);
-    let (consents, documents) = if is_brief {
-        (list_consents(req, patient_id.clone(), LOCAL, ListPurpose::Revoke).await?, Vec::new())
-    } else {
-        whole?
+    let (consents, documents) = match whole {
+        _ if is_brief => (list_consents(req, patient_id.clone(), LOCAL, ListPurpose::Revoke).await?, Vec::new()),
+        whole => whole?,
     };
-    let patient = patients::read_patient(req, patient_id).await?;
+    let patient = read_patient(req, patient_id).await?;
     let page = ConsentsPage {
         is_brief,
         req,
-        fields,
+
         header: PatientHeader::new(req, &patient, PatientTab::Consents).render()?,
         address: format!("/termos?paciente={}", patient.id),
         duplicates: patient.merged_ids(),
@@ -307,10 +293,7 @@ async fn render_page(req: &StaffRequest) -> PageResult {
     req.page("Pacientes", &page)
 }
 
-async fn read_consents_and_forms(
-    req: &StaffRequest,
-    patient_id: &Bytes,
-) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
+async fn read_with_forms(req: &StaffRequest, patient_id: &Bytes) -> Result<(Vec<Consent>, Vec<v1::File>), Problem> {
     let mut consents = list_consents(req, patient_id.clone(), LOCAL, ListPurpose::Read).await?;
     for consent in &mut consents {
         match read_consent_document(req, consent.id.clone()).await {
@@ -335,24 +318,18 @@ pub(crate) async fn inline_consent_form(req: StaffRequest) -> PageResult {
 
 /// Records a new consent or, if the form names an existing consent, attaches its signed form.
 pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
-    if !req.is_clinician() {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.is_clinician())?;
     let sent = body.read(&mut req).await;
     let outcome = req.run_change(async { store_consent(&req, &sent?).await }).await;
-    match upload::to_script_response(&req, outcome) {
-        Err(problem) => {
-            if !req.http.fields.has("id") {
-                req.http.fields.set_if_empty("adicionar", 1);
-            }
-            show(req.with_problem(problem)).await
-        }
-        outcome => outcome,
+    let outcome = upload::to_script_response(&req, outcome);
+    if outcome.is_err() && !req.http.fields.has("id") {
+        req.http.fields.set_if_empty("adicionar", 1);
     }
+    outcome.or_show(req, show).await
 }
 
 async fn store_consent(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_patients_still_merged(req)).await?;
+    Box::pin(check_patients_still_merged(req)).await?;
     let fields = &req.http.fields;
     let is_new = !fields.has("id");
     let consent_forms = sent.in_field("arquivo");
@@ -379,13 +356,9 @@ async fn grant_from_form(req: &StaffRequest, id: Id) -> Result<Id, Problem> {
     let fields = &req.http.fields;
     let purposes = ticked_purposes(fields);
     let signed = req.zone.day(list::form_date_ms(req)?);
-    let last_day: Option<Date> = fields.has("validade").then(|| fields.parsed("validade")).transpose()?;
-    if purposes.is_empty() {
-        return Err(Problem::invalid("Marque o que o paciente autorizou."));
-    }
-    if last_day.is_some_and(|day| day < signed) {
-        return Err(Problem::invalid("A validade termina antes da assinatura."));
-    }
+    let last_day: Option<Date> = fields.optional("validade")?;
+    refuse_if(purposes.is_empty(), "Marque o que o paciente autorizou.")?;
+    refuse_if(last_day.is_some_and(|day| day < signed), "A validade termina antes da assinatura.")?;
     grant_consent(req, id, purposes, signed, last_day).await
 }
 
@@ -402,8 +375,5 @@ pub(crate) async fn revoke(req: StaffRequest) -> PageResult {
         req.track_write(client.revoke_consent(request).await?);
         Ok(format!("/termos?paciente={}&feito=revogar", fields.parsed::<Id>("paciente")?))
     };
-    match req.run_change(revoking).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_change(revoking).await.or_show(req, show).await
 }

@@ -2,11 +2,11 @@
 
 use super::list;
 use super::list::FileList;
-use crate::common::fields::FormFields;
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless, refuse_if};
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
-use crate::pages::shared::patients;
-use crate::session::staff_request::StaffRequest;
+use crate::pages::shared::patients::read_patient;
+use crate::pages::shared::separation::check_patients_still_merged;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use crate::upload::{self, StoreAs, Upload, UploadedFiles};
 use askama::Template;
 use futures_util::TryStreamExt as _;
@@ -29,7 +29,6 @@ const KINDS: [(&str, &str); 4] = [
 #[template(path = "documents.html")]
 struct DocumentsPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     /// The patient header as HTML. Empty for the unit's documents.
     header: String,
     address: String,
@@ -53,7 +52,7 @@ impl DocumentsPage<'_> {
     /// Returns each kind's key, its caption, and whether it is selected. A unit's own documents cannot be consent forms.
     fn kind_options(&self) -> Vec<(&'static str, &'static str, bool)> {
         let offered = KINDS.into_iter().filter(|(key, _)| *key != KIND_CONSENT_FORM || !self.header.is_empty());
-        offered.map(|(key, caption)| (key, caption, key == self.fields.get("tipo"))).collect()
+        offered.map(|(key, caption)| (key, caption, key == self.req.http.fields.get("tipo"))).collect()
     }
 }
 
@@ -65,7 +64,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 async fn render_page(req: &StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let (title, header, duplicates, address, of) = if fields.has("paciente") {
-        let patient = patients::read_patient(req, fields.id("paciente")?).await?;
+        let patient = read_patient(req, fields.id("paciente")?).await?;
         let header = PatientHeader::new(req, &patient, PatientTab::Documents).render()?;
         let address = format!("/documentos?paciente={}", patient.id);
         ("Pacientes", header, patient.merged_ids(), address, Of::DocumentsOfPatientId(fields.id("paciente")?))
@@ -75,35 +74,29 @@ async fn render_page(req: &StaffRequest) -> PageResult {
     };
     let shows_form = fields.has("adicionar") && may_add(req);
     let list = if shows_form { None } else { Some(FileList::read(req, of).await?) };
-    req.page(title, &DocumentsPage { req, fields, header, address, duplicates, list })
+    req.page(title, &DocumentsPage { req, header, address, duplicates, list })
 }
 
 pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
-    if !may_add(&req) {
-        return Err(Problem::denied());
-    }
+    deny_unless(may_add(&req))?;
     let sent = body.read(&mut req).await;
     let outcome = req.run_change(async { store_documents(&req, &sent?).await }).await;
-    match upload::to_script_response(&req, outcome) {
-        Err(problem) => {
-            req.http.fields.set_if_empty("adicionar", 1);
-            show(req.with_problem(problem)).await
-        }
-        outcome => outcome,
+    let outcome = upload::to_script_response(&req, outcome);
+    if outcome.is_err() {
+        req.http.fields.set_if_empty("adicionar", 1);
     }
+    outcome.or_show(req, show).await
 }
 
 async fn store_documents(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_patients_still_merged(req)).await?;
+    Box::pin(check_patients_still_merged(req)).await?;
     let fields = &req.http.fields;
     let uploads = sent.in_field("arquivo");
-    let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;
+    let patient_id: Option<Id> = fields.optional("paciente")?;
     let (kind, _) =
         KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::bad_field("tipo"))?;
     let date_ms = list::form_date_ms(req)?;
-    if uploads.is_empty() {
-        return Err(Problem::invalid("Nenhum arquivo foi escolhido."));
-    }
+    refuse_if(uploads.is_empty(), "Nenhum arquivo foi escolhido.")?;
     let mut headers = Vec::new();
     for upload in &uploads {
         headers.push(upload.check_storable(req, StoreAs::Document).await?);
@@ -129,10 +122,8 @@ async fn store_documents(req: &StaffRequest, sent: &UploadedFiles) -> Result<Str
             name: upload.name.clone(),
             remarks: upload::upload_remarks(fields, header),
         };
-        upload
-            .store_as_document(req, &document)
-            .await
-            .map_err(|problem| upload::mention_saved_files(saved, uploads.len(), problem))?;
+        let outcome = upload.store_as_document(req, &document).await;
+        outcome.map_err(|problem| upload::mention_saved_files(saved, uploads.len(), problem))?;
     }
     let whose = patient_id.map(|patient| format!("paciente={patient}&")).unwrap_or_default();
     Ok(format!("/documentos?{whose}feito=documento&quantos={}", uploads.len()))

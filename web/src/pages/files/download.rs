@@ -15,8 +15,7 @@ use plantao_client::Cluster;
 use plantao_client::images::{self, ReadError};
 use plantao_client::services::LOCAL;
 use plantao_fhir::readable::RecordSummary;
-use plantao_proto::public::v1;
-use plantao_proto::public::v1::{ImageVariant, MediaType};
+use plantao_proto::public::v1::{ImageHeader, ImageVariant, MediaType, ReadImageRequest};
 
 /// Most photographs fit into one range, and so cost one audit trail entry.
 const RANGE_BYTES: u32 = 4 << 20;
@@ -26,15 +25,14 @@ const PIXELS_MAX: u64 = 110_000_000;
 /// A file whose first range has arrived.
 struct FileDownload {
     client: Cluster,
-    request: v1::ReadImageRequest,
-    header: v1::ImageHeader,
+    request: ReadImageRequest,
+    header: ImageHeader,
     first: Bytes,
 }
 
 /// Serves `/imagem` for an `<img>`. With `tela`, a file that the browser must not decode is replaced by a placeholder.
 pub(crate) async fn serve_image(req: StaffRequest) -> PageResult {
-    let fields = &req.http.fields;
-    let variant = if fields.has("miniatura") { ImageVariant::Thumbnail } else { ImageVariant::Original };
+    let variant = if req.http.fields.has("miniatura") { ImageVariant::Thumbnail } else { ImageVariant::Original };
     let opened = FileDownload::open(&req, variant).await?;
     Ok(match displayable_type(&opened.first) {
         Some(media_type) => {
@@ -42,7 +40,7 @@ pub(crate) async fn serve_image(req: StaffRequest) -> PageResult {
             let lock = format!("{}; url=/entrar", req.http.app.options.idle_seconds);
             ([("refresh", lock)], opened.respond(images::mime_type(media_type), "inline")).into_response()
         }
-        None if fields.has("tela") => {
+        None if req.http.fields.has("tela") => {
             ([("content-type", "image/svg+xml")], include_str!("../../../assets/no-preview.svg")).into_response()
         }
         None => opened.download(),
@@ -63,14 +61,9 @@ fn displayable_type(head: &[u8]) -> Option<MediaType> {
 
 impl FileDownload {
     async fn open(req: &StaffRequest, variant: ImageVariant) -> Result<Self, Problem> {
-        let request = v1::ReadImageRequest {
-            read: Some(LOCAL),
-            image_id: req.http.fields.id("id")?,
-            variant: variant.into(),
-            offset: 0,
-            length: RANGE_BYTES.into(),
-            copy_request: 0,
-        };
+        let image_id = req.http.fields.id("id")?;
+        let first_range = ReadImageRequest { read: Some(LOCAL), length: RANGE_BYTES.into(), ..Default::default() };
+        let request = ReadImageRequest { image_id, variant: variant.into(), ..first_range };
         let client = req.client.clone();
         let (header, first) = read_range(client.clone(), request.clone()).await.map_err(|error| match error {
             ReadError::Call(error) => error.into(),
@@ -96,7 +89,7 @@ impl FileDownload {
         let Self { client, request, header, first } = self;
         let offsets = stream::iter((header.length..header.bytes).step_by(RANGE_BYTES as usize));
         let rest = offsets
-            .then(move |offset| read_range(client.clone(), v1::ReadImageRequest { offset, ..request.clone() }))
+            .then(move |offset| read_range(client.clone(), ReadImageRequest { offset, ..request.clone() }))
             .map(|read| read.map(|(_, bytes)| bytes));
         let headers = [
             ("content-type", media_type),
@@ -107,10 +100,7 @@ impl FileDownload {
     }
 }
 
-pub(crate) async fn read_range(
-    client: Cluster,
-    request: v1::ReadImageRequest,
-) -> Result<(v1::ImageHeader, Bytes), ReadError> {
+pub(crate) async fn read_range(client: Cluster, request: ReadImageRequest) -> Result<(ImageHeader, Bytes), ReadError> {
     let mut bytes = Vec::new();
     let header = client.read_image(request, |piece| std::io::Write::write_all(&mut bytes, &piece)).await?;
     Ok((header, bytes.into()))
@@ -118,9 +108,8 @@ pub(crate) async fn read_range(
 
 /// Serves one attachment of a document, always as a download: nothing that a sender has stored may run as a page.
 pub(crate) fn send_attachment(req: &StaffRequest, document: &[u8]) -> PageResult {
-    let fields = &req.http.fields;
     let files = RecordSummary::from_document("", document, 0, &req.zone).files;
-    let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
+    let file = files.into_iter().nth(req.http.fields.parsed("n")?).ok_or_else(Problem::not_found)?;
     let (media_type, ending) = file.media_type_and_extension();
     let disposition = format!("attachment; filename=registro.{ending}");
     Ok(([("content-type", media_type), ("content-disposition", &disposition)], file.bytes).into_response())

@@ -2,7 +2,7 @@
 
 use crate::cluster::service_state::ServiceState;
 use crate::common::fields::id_text;
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::common::time::now_ms;
 use crate::pages::shared::words;
 use crate::session::staff_request::StaffRequest;
@@ -41,13 +41,9 @@ pub(crate) struct FileView {
 impl FileView {
     pub(crate) fn new(req: &StaffRequest, file: v1::File) -> Self {
         let stored = file.stored.unwrap_or_default();
-        let is_allowed = match (stored.patient_id.is_empty(), &file.withdrawal) {
-            (true, _) => true,
-            (false, None) => {
-                req.is_clinician() || req.has_role(ClientRole::Reception) && stored.sender_id == req.person.id
-            }
-            (false, Some(_)) => req.is_clinician(),
-        };
+        let is_own_upload = req.has_role(ClientRole::Reception) && stored.sender_id == req.person.id;
+        let is_allowed =
+            stored.patient_id.is_empty() || req.is_clinician() || (is_own_upload && file.withdrawal.is_none());
         let kind = words::translate_audit_key(&stored.kind);
         let mut kind = kind.chars();
         Self {
@@ -129,9 +125,7 @@ pub(super) fn may_write_in(req: &StaffRequest, unit: &[u8]) -> bool {
 
 /// Returns a client that acts for this person in the file's owning unit, which the field `dona` names.
 pub(super) fn client_in_owning_unit(req: &StaffRequest) -> Result<Cluster, Problem> {
-    let owner = req.http.fields.id("dona")?;
-    let unit = req.units.iter().find(|unit| unit.id == owner).ok_or_else(Problem::denied)?;
-    Ok(req.client_in_unit(unit)?)
+    Ok(req.client_in_unit(req.own_unit(&req.http.fields.id("dona")?).ok_or_else(Problem::denied)?)?)
 }
 
 /// One page of a list, newest first.
@@ -144,9 +138,8 @@ pub(super) struct FileList {
 
 impl FileList {
     pub(crate) async fn read(req: &StaffRequest, of: Of) -> Result<Self, Problem> {
-        let fields = &req.http.fields;
-        let token = HEXLOWER.decode(fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into();
-        let withdrawn = fields.has("retirados");
+        let token = HEXLOWER.decode(req.http.fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into();
+        let withdrawn = req.http.fields.has("retirados");
         let page = Some(v1::Page { size: PAGE_SIZE, token });
         let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), withdrawn, newest_first: true, page };
         let list = req.client.list_files(request).await?;
@@ -171,18 +164,15 @@ pub(super) fn redirect_if_chart_closed(req: &StaffRequest, answer: PageResult) -
 
 /// Prefills the fields that let an upload form be submitted twice without storing its files twice.
 pub(super) fn prefill_upload_form(req: &mut StaffRequest) -> Result<(), Problem> {
-    let today = req.zone.today();
     req.http.fields.set_if_empty("agora", now_ms());
-    req.http.fields.set_if_empty("data", today);
+    req.http.fields.set_if_empty("data", req.zone.today());
     req.http.fields.suggest_new_id()
 }
 
 /// The instant that a form's date stands for: when the form was opened, or noon of an earlier day.
 pub(super) fn form_date_ms(req: &StaffRequest) -> Result<i64, Problem> {
     let (opened_ms, day): (i64, Date) = (req.http.fields.parsed("agora")?, req.http.fields.parsed("data")?);
-    if day > req.zone.today() || day.year() < 1900 {
-        return Err(Problem::invalid("A data não pode estar no futuro nem antes de 1900."));
-    }
+    refuse_if(day > req.zone.today() || day.year() < 1900, "A data não pode estar no futuro nem antes de 1900.")?;
     if day == req.zone.day(opened_ms) { Ok(opened_ms) } else { req.zone.to_instant_ms(day, time(12, 0, 0, 0)) }
 }
 
@@ -191,11 +181,8 @@ pub(super) fn confirmation(req: &StaffRequest) -> String {
     let fields = &req.http.fields;
     let count = fields.parsed::<u8>("quantos").unwrap_or(1);
     if req.http.follows_provisional_change() {
-        return if req.http.cluster_view.is_outbox_settled() {
-            String::new()
-        } else {
-            provisional_confirmation(fields.get("feito"), count)
-        };
+        let is_settled = req.http.cluster_view.is_outbox_settled();
+        return if is_settled { String::new() } else { provisional_confirmation(fields.get("feito"), count) };
     }
     let line = match (fields.get("feito"), count) {
         ("foto", ..=1) => "Foto guardada em dois locais.",

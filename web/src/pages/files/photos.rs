@@ -2,12 +2,14 @@
 
 use super::list::{FileList, FileView};
 use super::{consents, list};
-use crate::common::fields::FormFields;
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless, refuse_if};
 use crate::common::time;
+use crate::pages::shared::booking_history::join_parts;
+use crate::pages::shared::patient_bookings;
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
-use crate::pages::shared::{booking_history, patient_bookings, patients};
-use crate::session::staff_request::StaffRequest;
+use crate::pages::shared::patients::read_patient;
+use crate::pages::shared::separation::check_patients_still_merged;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use crate::upload::{self, StoreAs, Upload, UploadedFiles};
 use askama::Template;
 use jiff::civil::{Date, Time};
@@ -23,7 +25,6 @@ const KINDS: [(&str, &str); 3] = [("before", "Antes"), ("after", "Depois"), ("ex
 #[template(path = "photos.html")]
 struct Gallery<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     header: String,
     address: String,
     list: FileList,
@@ -44,7 +45,6 @@ struct PhotoDay<'a> {
 #[template(path = "photos_add.html")]
 pub(crate) struct PhotoUploadForm<'a> {
     pub(crate) req: &'a StaffRequest,
-    pub(crate) fields: &'a FormFields,
     pub(crate) patient: &'a str,
     pub(crate) duplicates: String,
     /// The path of the page that contains the form.
@@ -69,12 +69,8 @@ impl Gallery<'_> {
         }
         let group = |(day, files): (Date, _)| {
             let services = self.services.iter().filter(|(of, _)| *of == day).map(|(_, service)| service.as_str());
-            let title = format!("{} de {}", time::weekday_and_date(day), day.year());
-            PhotoDay {
-                title,
-                services: booking_history::join_parts(&Vec::from_iter(BTreeSet::from_iter(services))),
-                files,
-            }
+            let services = join_parts(&Vec::from_iter(BTreeSet::from_iter(services)));
+            PhotoDay { title: time::date_with_year(day), services, files }
         };
         days.into_iter().rev().map(group).collect()
     }
@@ -102,53 +98,37 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 async fn page(req: &StaffRequest) -> PageResult {
-    let fields = &req.http.fields;
     let patient_id = req.http.fields.id("paciente")?;
-    if !req.is_clinician() {
-        return Err(Problem::denied());
-    }
-    let patient = patients::read_patient(req, patient_id.clone()).await?;
+    deny_unless(req.is_clinician())?;
+    let patient = read_patient(req, patient_id.clone()).await?;
     let header = PatientHeader::new(req, &patient, PatientTab::Photos).render()?;
     let address = format!("/fotos?paciente={}", patient.id);
     let list = FileList::read(req, Of::ImagesOfPatientId(patient_id.clone())).await?;
     let days: Vec<Date> = list.files.iter().map(|file| req.zone.day(file.stored.taken_ms)).collect();
     // The services only complete the headings, so the gallery opens even if this read fails.
-    let services = Box::pin(patient_bookings::read_services_on_days(req, &patient_id, &days)).await.unwrap_or_default();
+    let services = Box::pin(patient_bookings::read_services(req, &patient_id, &days)).await.unwrap_or_default();
     let has_consent = consents::find_image_consent(req, patient_id).await?.is_some();
-    let form = PhotoUploadForm {
-        req,
-        fields,
-        patient: &patient.id,
-        duplicates: patient.merged_ids(),
-        page: "/fotos",
-        has_consent,
-    };
-    req.page("Pacientes", &Gallery { req, fields, header, address, list, form, services })
+    let form =
+        PhotoUploadForm { req, patient: &patient.id, duplicates: patient.merged_ids(), page: "/fotos", has_consent };
+    req.page("Pacientes", &Gallery { req, header, address, list, form, services })
 }
 
 pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
-    if !req.is_clinician() {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.is_clinician())?;
     let sent = body.read(&mut req).await;
     let done = req.run_change(async { store_photos(&req, &sent?).await }).await;
-    match upload::to_script_response(&req, done) {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    upload::to_script_response(&req, done).or_show(req, show).await
 }
 
 async fn store_photos(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_patients_still_merged(req)).await?;
+    Box::pin(check_patients_still_merged(req)).await?;
     let fields = &req.http.fields;
     let photos = sent.in_field("arquivo");
     let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);
     let typed_ms = fields.has("data").then(|| list::form_date_ms(req)).transpose()?;
     let (kind, _) =
         KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::bad_field("tipo"))?;
-    if photos.is_empty() {
-        return Err(Problem::invalid("Nenhuma foto foi escolhida."));
-    }
+    refuse_if(photos.is_empty(), "Nenhuma foto foi escolhida.")?;
     let mut headers = Vec::new();
     for photo in &photos {
         headers.push(photo.check_storable(req, StoreAs::Image).await?);
@@ -166,10 +146,8 @@ async fn store_photos(req: &StaffRequest, sent: &UploadedFiles) -> Result<String
         }
         None => {
             let what = "Não há termo válido para fotos deste paciente.";
-            return Err(Problem {
-                fix: "Peça a assinatura do paciente, marque a caixa do termo e salve de novo.".into(),
-                ..Problem::invalid(what)
-            });
+            let fix = "Peça a assinatura do paciente, marque a caixa do termo e salve de novo.";
+            return Err(Problem::refused(what, fix));
         }
     };
     let mut saved = 0;

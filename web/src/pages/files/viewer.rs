@@ -3,7 +3,7 @@
 use super::list::FileView;
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
-use crate::pages::shared::patients;
+use crate::pages::shared::patients::read_patient;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
@@ -54,17 +54,13 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let (header, patient_name, list, of) = if patient_id.is_empty() {
         (String::new(), String::new(), "/documentos".to_owned(), Of::DocumentsOfUnitId(first.unit_id.clone()))
     } else {
-        let patient = patients::read_patient(&req, patient_id.clone()).await?;
+        let patient = read_patient(&req, patient_id.clone()).await?;
         let (tab, page, of) = match is_document {
             true => (PatientTab::Documents, "documentos", Of::DocumentsOfPatientId(patient_id)),
             false => (PatientTab::Photos, "fotos", Of::ImagesOfPatientId(patient_id)),
         };
-        (
-            PatientHeader::new(&req, &patient, tab).render()?,
-            patient.name.clone(),
-            format!("/{page}?paciente={}", patient.id),
-            of,
-        )
+        let header = PatientHeader::new(&req, &patient, tab).render()?;
+        (header, patient.name.clone(), format!("/{page}?paciente={}", patient.id), of)
     };
 
     // Only files of that list are shown, so no picture stands under the name of another patient.

@@ -89,11 +89,8 @@ impl<'a> ImportFindings<'a> {
                  informá-lo no cadastro da unidade antes da importação."
             )
         });
-        present
-            .map(|(label, count)| format!("{label}: {}.", words::format_count(count)))
-            .chain(places)
-            .chain(zone)
-            .collect()
+        let counts = present.map(|(label, count)| format!("{label}: {}.", words::format_count(count)));
+        counts.chain(places).chain(zone).collect()
     }
 
     /// Counts the items that this person may not import.
@@ -122,19 +119,13 @@ impl<'a> ImportFindings<'a> {
     /// The title of each list with its groups, without the empty lists.
     fn issue_lists(&self) -> Vec<(&'static str, Vec<IssueGroup>)> {
         let is_told = |cause: &&IssueCause| cause.code == Some(Fault::Denied.number()) && self.denied_count() == 0;
-        let (set_aside, refused): (Vec<&IssueCause>, Vec<&IssueCause>) = self
-            .report
-            .causes
-            .iter()
-            .filter(|cause| !is_told(cause))
-            .partition(|cause| cause.what == IssueKind::SetAside);
+        let causes = self.report.causes.iter().filter(|cause| !is_told(cause));
+        let (set_aside, refused) = causes.partition(|cause| cause.what == IssueKind::SetAside);
         let groups =
             |causes: Vec<&IssueCause>, issues| causes.into_iter().map(|cause| IssueGroup::new(cause, issues)).collect();
+        let refused_title = if self.report.is_dry_run { "O que fica de fora" } else { "O que ficou de fora" };
         let mut lists: Vec<(_, Vec<IssueGroup>)> = vec![
-            (
-                if self.report.is_dry_run { "O que fica de fora" } else { "O que ficou de fora" },
-                groups(refused, &self.report.issues),
-            ),
+            (refused_title, groups(refused, &self.report.issues)),
             ("Valores postos de lado, sem impedir a linha", groups(set_aside, &self.report.set_aside)),
         ];
         lists.retain(|(_, groups)| !groups.is_empty());

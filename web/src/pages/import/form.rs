@@ -4,8 +4,9 @@
 //! position still means what the person saw.
 
 use super::words;
+use super::words::{format_count, meaning_label, table_kind_label};
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{Problem, refuse_if};
 use crate::import_jobs::ImportChoices;
 use crate::pages::shared::words::format_phones;
 use plantao_fhir::readable::format_cpf;
@@ -50,11 +51,7 @@ fn parse_option<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<
 
 /// Returns the options of a select. If nothing is chosen yet, the first option asks for a choice.
 fn select_options<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option<&T>) -> Vec<SelectOption> {
-    let all = all.iter().map(|(value, caption, meaning)| SelectOption {
-        value,
-        caption: (*caption).into(),
-        is_chosen: Some(meaning) == present,
-    });
+    let all = all.iter().map(|(value, caption, meaning)| SelectOption::new(value, *caption, Some(meaning) == present));
     present.is_none().then(SelectOption::unanswered).into_iter().chain(all).collect()
 }
 
@@ -74,6 +71,10 @@ pub(super) struct SelectOption {
 }
 
 impl SelectOption {
+    pub(super) fn new(value: &'static str, caption: impl Into<String>, is_chosen: bool) -> Self {
+        Self { value, caption: caption.into(), is_chosen }
+    }
+
     fn unanswered() -> Self {
         Self { value: UNANSWERED, caption: "Escolha…".into(), is_chosen: true }
     }
@@ -169,23 +170,19 @@ fn parse_table_choices(fields: &FormFields, part: &FileOrSheet<'_>, choices: &mu
     }
     for (at, word) in layout.questions.statuses.iter().enumerate() {
         let status = parse_option(&STATUSES, fields.find(&format!("situacao-{}-{at}", part.index)));
-        choices
-            .statuses
-            .extend(status.filter(|_| status != word.status).map(|it| ((name.clone(), word.word.clone()), it)));
+        let changed = status.filter(|_| status != word.status);
+        choices.statuses.extend(changed.map(|it| ((name.clone(), word.word.clone()), it)));
     }
     for (field, answers) in [("anotacoes", &mut choices.notes), ("riscadas", &mut choices.struck)] {
-        answers.extend(
-            parse_option(&MARK_OPTIONS, fields.find(&format!("{field}-{}", part.index)))
-                .map(|answer| (name.clone(), answer)),
-        );
+        let answer = parse_option(&MARK_OPTIONS, fields.find(&format!("{field}-{}", part.index)));
+        answers.extend(answer.map(|answer| (name.clone(), answer)));
     }
 }
 
 fn parse_source_name(typed: &str) -> Result<String, Problem> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
-    if typed.len() > SOURCE_CHARS_MAX || !typed.chars().all(is_allowed) {
-        return Err(Problem::invalid("O nome da origem aceita até 32 letras sem acento, números, hífens e pontos."));
-    }
+    let is_wrong = typed.len() > SOURCE_CHARS_MAX || !typed.chars().all(is_allowed);
+    refuse_if(is_wrong, "O nome da origem aceita até 32 letras sem acento, números, hífens e pontos.")?;
     Ok(typed.to_owned())
 }
 
@@ -196,18 +193,11 @@ impl FileOrSheet<'_> {
 
     /// Returns the table kind that the form shows. Choosing a kind for a table that was not read confirms that kind.
     fn kind(&self) -> Option<TableKind> {
-        self.layout
-            .filter(|layout| !layout.questions.is_kind_in_doubt)
-            .and_then(|layout| layout.kind)
-            .filter(|_| self.file.is_read)
+        self.layout.filter(|layout| self.file.is_read && !layout.questions.is_kind_in_doubt)?.kind
     }
 
     pub(super) fn kind_options(&self) -> Vec<SelectOption> {
-        let offer = |kind: TableKind| SelectOption {
-            value: kind.name(),
-            caption: words::table_kind_label(kind),
-            is_chosen: Some(kind) == self.kind(),
-        };
+        let offer = |kind: TableKind| SelectOption::new(kind.name(), table_kind_label(kind), Some(kind) == self.kind());
         let unknown = (self.kind().is_none() && !self.is_ignored())
             .then_some(SelectOption { value: "", ..SelectOption::unanswered() });
         let ignored = SelectOption { value: IGNORED, caption: "(não importar)".into(), is_chosen: self.is_ignored() };
@@ -218,16 +208,13 @@ impl FileOrSheet<'_> {
     pub(super) fn status_questions(&self) -> Vec<(String, Vec<SelectOption>)> {
         let all = self.layout.iter().flat_map(|layout| &layout.questions.statuses);
         all.map(|it| {
-            (format!("{} ({})", it.word, words::format_count(it.rows)), select_options(&STATUSES, it.status.as_ref()))
+            (format!("{} ({})", it.word, format_count(it.rows)), select_options(&STATUSES, it.status.as_ref()))
         })
         .collect()
     }
 
     /// Field, label and answers of the questions about notes on cells and struck-through rows.
-    pub(super) fn mark_questions(
-        &self,
-        choices: &ImportChoices,
-    ) -> Vec<(&'static str, &'static str, Vec<SelectOption>)> {
+    pub(super) fn mark_questions(&self, choices: &ImportChoices) -> Vec<(&str, &str, Vec<SelectOption>)> {
         let Some(questions) = self.layout.map(|layout| &layout.questions) else { return Vec::new() };
         let is_unread = self.file.code == Some(plantao_import_read::Fault::MarksUnread.number());
         let all = [
@@ -235,11 +222,8 @@ impl FileOrSheet<'_> {
             (questions.has_struck_rows, "riscadas", "Linhas riscadas", &choices.struck),
         ];
         let open_questions = all.into_iter().filter(|(is_there, ..)| *is_there || is_unread);
-        open_questions
-            .map(|(_, field, label, answers)| {
-                (field, label, select_options(&MARK_OPTIONS, answers.get(&self.file.file)))
-            })
-            .collect()
+        let options = |answer| select_options(&MARK_OPTIONS, answer);
+        open_questions.map(|(_, field, label, answers)| (field, label, options(answers.get(&self.file.file)))).collect()
     }
 
     /// Returns each column's title, some of its values, and its possible meanings.
@@ -248,23 +232,13 @@ impl FileOrSheet<'_> {
         let possible: &[ColumnMeaning] = layout.kind.map_or(&ColumnMeaning::ALL[..], ColumnMeaning::for_kind);
         let columns = layout.columns.iter().enumerate().map(|(at, column)| {
             let is_asked = layout.questions.columns.contains(&at);
-            let offer = |meaning: ColumnMeaning| SelectOption {
-                value: meaning.name(),
-                caption: words::meaning_label(meaning),
-                is_chosen: !is_asked && Some(meaning) == column.meaning,
-            };
-            let kept = SelectOption {
-                value: "",
-                caption: "(só guardar)".into(),
-                is_chosen: !is_asked && column.meaning.is_none(),
-            };
+            let is_chosen = |meaning| !is_asked && meaning == column.meaning;
+            let offer = |it: ColumnMeaning| SelectOption::new(it.name(), meaning_label(it), is_chosen(Some(it)));
+            let kept = SelectOption::new("", "(só guardar)", is_chosen(None));
             // Always offer the current meaning, because a select without it would submit a different one.
             let present = column.meaning.filter(|meaning| !possible.contains(meaning));
-            let select_options = is_asked
-                .then(SelectOption::unanswered)
-                .into_iter()
-                .chain([kept])
-                .chain(present.into_iter().chain(possible.iter().copied()).map(offer));
+            let meanings = present.into_iter().chain(possible.iter().copied()).map(offer);
+            let select_options = is_asked.then(SelectOption::unanswered).into_iter().chain([kept]).chain(meanings);
             let title = if column.title.is_empty() { format!("Coluna {}", at + 1) } else { column.title.clone() };
             (title, layout.questions.samples_of(at), select_options.collect())
         });
@@ -310,11 +284,7 @@ impl PossibleMatch<'_> {
     }
 
     pub(super) fn answer_options(&self) -> [SelectOption; 3] {
-        let offer = |value, caption: &str, decision| SelectOption {
-            value,
-            caption: caption.into(),
-            is_chosen: self.decision == decision,
-        };
+        let offer = |value, caption, decision| SelectOption::new(value, caption, self.decision == decision);
         [
             offer("mesma", "É a mesma pessoa", Some(PatientDecision::SamePerson)),
             offer("outra", "É outra pessoa", Some(PatientDecision::OtherPerson)),

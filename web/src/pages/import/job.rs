@@ -3,13 +3,14 @@
 use super::findings::{DOWNLOADED_ROWS_MAX, ImportFindings};
 use super::form::{self, FileOrSheet, PossibleMatch, SelectOption};
 use super::{TITLE, check_role, words};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::import_jobs::{ImportChoices, ImportJob, JobProgress, JobStage, JobState, JobStep};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use plantao_client::Cluster;
+use plantao_import::RefusedRow;
 use plantao_import::{ImportReport, PatientDecision};
 use plantao_messages::protection::format_duration;
 use plantao_net::identity::ClientRole;
@@ -105,12 +106,9 @@ pub(crate) async fn download_refused_rows(req: StaffRequest) -> PageResult {
     let layout = file.table.as_ref().ok_or_else(Problem::not_found)?;
     let issues = report.issues.iter().filter(|issue| issue.file == file.file);
     let issues: HashMap<_, _> = issues.map(|issue| ((issue.line, issue.code), issue)).collect();
-    let rows =
-        report.refused_rows.iter().filter(|row| row.position.part == part).take(DOWNLOADED_ROWS_MAX).map(|row| {
-            let issue = issues.get(&(u64::from(row.position.line), row.code)).copied();
-            (row.position.line, words::refusal_reason(row, layout, issue))
-        });
-    let rows = rows.collect();
+    let rows = report.refused_rows.iter().filter(|row| row.position.part == part).take(DOWNLOADED_ROWS_MAX);
+    let issue = |row: &RefusedRow| issues.get(&(u64::from(row.position.line), row.code)).copied();
+    let rows = rows.map(|row| (row.position.line, words::refusal_reason(row, layout, issue(row)))).collect();
     let client = import_client(&req, &job.state().choices)?;
     let table = job.refused_rows(&client, part, rows, req.http.app.imports.try_permit()?).await?;
     let name = format!("attachment; filename=\"linhas-recusadas-{}.csv\"", part + 1);
@@ -147,11 +145,7 @@ fn preview_or_confirm(req: &StaffRequest, job: &Arc<ImportJob>, action: &str) ->
     let report = match &state.stage {
         JobStage::Previewed { .. } if state.revision != seen && action == "importar" => {
             let what = "A prévia mudou depois que você abriu esta página.";
-            return Err(Problem::new(
-                StatusCode::CONFLICT,
-                what,
-                "Nada foi importado. Confira abaixo e confirme de novo.",
-            ));
+            return Err(Problem::conflict(what, "Nada foi importado. Confira abaixo e confirme de novo."));
         }
         // The form was sent twice.
         _ if state.revision != seen => return Ok(()),
@@ -163,9 +157,8 @@ fn preview_or_confirm(req: &StaffRequest, job: &Arc<ImportJob>, action: &str) ->
         "repetir" => ImportChoices::clone(&state.choices),
         _ => form::parse_choices(&req.http.fields, &state.choices, report)?,
     };
-    if !may_merge(req) && choices.decided.iter().any(|(_, decision)| *decision == PatientDecision::SamePerson) {
-        return Err(Problem::denied());
-    }
+    let merges = choices.decided.iter().any(|(_, decision)| *decision == PatientDecision::SamePerson);
+    deny_unless(may_merge(req) || !merges)?;
     let client = import_client(req, &choices)?;
     if action != "importar" {
         job.start_preview(seen, choices, client);
@@ -174,7 +167,7 @@ fn preview_or_confirm(req: &StaffRequest, job: &Arc<ImportJob>, action: &str) ->
     } else {
         job.start_preview(seen, choices, client);
         let what = "Você mudou alguma escolha, e por isso a prévia foi refeita.";
-        return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi importado. Confira abaixo e confirme de novo."));
+        return Err(Problem::conflict(what, "Nada foi importado. Confira abaixo e confirme de novo."));
     }
     Ok(())
 }
@@ -218,11 +211,8 @@ impl<'a> PreviewPage<'a> {
     }
 
     fn missing_booking_options(&self) -> [SelectOption; 3] {
-        form::MISSING_BOOKING_OPTIONS.map(|(value, caption, missing)| SelectOption {
-            value,
-            caption: caption.into(),
-            is_chosen: missing == self.choices.missing,
-        })
+        let chosen = self.choices.missing;
+        form::MISSING_BOOKING_OPTIONS.map(|(value, caption, it)| SelectOption::new(value, caption, it == chosen))
     }
 
     fn has_problems(&self) -> bool {

@@ -10,10 +10,10 @@ pub(super) mod tasks;
 pub(super) mod undo;
 mod words;
 
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::import_jobs::{FILE_BYTES_MAX, ImportChoices, ImportJob, JobStage};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use crate::upload::{self, UnreadBody, Upload};
 use askama::Template;
 use axum::body::Bytes;
@@ -33,7 +33,6 @@ const LISTED_IMPORTS_MAX: u32 = 20;
 #[template(path = "import.html")]
 struct ImportPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     /// Why no file can be imported now.
     obstacle: Option<Problem>,
     /// This session's upload, if it has one.
@@ -52,15 +51,12 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
     let tasks =
         if obstacle.is_none() { Box::pin(tasks::ClinicianTasks::read(&req)).await? } else { Default::default() };
     let open = req.http.app.imports.of_session(req.token());
-    req.page(TITLE, &ImportPage { req: &req, fields: &req.http.fields, obstacle, open, imports, tasks })
+    req.page(TITLE, &ImportPage { req: &req, obstacle, open, imports, tasks })
 }
 
 pub(super) async fn receive_upload(Upload(mut req, unread): Upload) -> PageResult {
     let started = Box::pin(start_import_job(&mut req, unread)).await.map(|next| req.redirect(&next).into_response());
-    match upload::to_script_response(&req, started) {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    upload::to_script_response(&req, started).or_show(req, show).await
 }
 
 async fn start_import_job(req: &mut StaffRequest, unread: UnreadBody) -> Result<String, Problem> {
@@ -84,7 +80,7 @@ async fn start_import_job(req: &mut StaffRequest, unread: UnreadBody) -> Result<
 }
 
 fn check_role(req: &StaffRequest) -> Result<(), Problem> {
-    if req.offers_page("/importar") { Ok(()) } else { Err(Problem::denied()) }
+    deny_unless(req.offers_page("/importar"))
 }
 
 async fn list_imports(req: &StaffRequest, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {
@@ -100,11 +96,8 @@ async fn recent_sources(req: &StaffRequest) -> Vec<String> {
 }
 
 fn too_large_problem() -> Problem {
-    Problem::new(
-        StatusCode::PAYLOAD_TOO_LARGE,
-        &format!("O arquivo tem mais de {} MiB.", FILE_BYTES_MAX >> 20),
-        "Nada foi importado. Divida-o em partes, ou peça à TI que o importe.",
-    )
+    let fix = "Nada foi importado. Divida-o em partes, ou peça à TI que o importe.";
+    Problem::new(StatusCode::PAYLOAD_TOO_LARGE, &format!("O arquivo tem mais de {} MiB.", FILE_BYTES_MAX >> 20), fix)
 }
 
 impl ImportPage<'_> {

@@ -1,10 +1,10 @@
 //! A clinician's part of other people's imports: records that a manager could not write, and questions that wait in charts.
 
 use crate::common::fields::id_text;
-use crate::common::problem::{PageResult, Problem};
-use crate::pages::shared::patients;
+use crate::common::problem::{PageResult, Problem, deny_unless};
+use crate::pages::shared::patients::read_patient;
 use crate::session::menu::import_tasks::{self, HeldKind};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
 use plantao_proto::public::v1::{self, HeldReason};
@@ -48,7 +48,7 @@ impl ClinicianTasks {
         }
         tasks.question_count = asked.len();
         for id in asked.into_iter().take(PATIENTS_SHOWN) {
-            tasks.questions.push((id_text(&id), patients::read_patient(req, id).await?.name));
+            tasks.questions.push((id_text(&id), read_patient(req, id).await?.name));
         }
         let (markers, _) = import_tasks::read_held_items(req, HeldKind::WithoutRecord, COUNTED_PAGES).await?;
         let own =
@@ -59,28 +59,23 @@ impl ClinicianTasks {
 }
 
 pub(crate) async fn approve_held_records(req: StaffRequest) -> PageResult {
-    if !req.is_clinician() {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.is_clinician())?;
     let approving = async {
         let source = req.http.fields.get("origem");
         let began = Instant::now();
         let mut token = Bytes::new();
         loop {
             let v1::ListHeldResponse { mut items, next_page_token, .. } =
-                import_tasks::read_held_items_page(&req, HeldKind::WithRecord, &token).await?;
+                import_tasks::read_page(&req, HeldKind::WithRecord, &token).await?;
             items.retain(|item| item.reason() == HeldReason::Clinician && item.source == source);
             req.client.settle_held(v1::SettleHeldRequest { verdict: v1::HeldVerdict::Approved.into(), items }).await?;
             token = next_page_token;
             if token.is_empty() || began.elapsed() >= APPROVING_TIME {
-                import_tasks::clear_cached_count(&req);
+                req.http.app.held_records.clear();
                 req.wait_for_confirmed_writes().await;
                 return Ok("/importar?salvo=1".to_owned());
             }
         }
     };
-    match req.run_majority_change(approving).await {
-        Err(problem) => super::show(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(approving).await.or_show(req, super::show).await
 }

@@ -3,13 +3,12 @@
 use super::{TITLE, check_role, list_imports, words};
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
+use crate::pages::shared::booking_history::read_booking;
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
-use axum::http::StatusCode;
 use plantao_client::Id;
-use plantao_client::services::LOCAL;
 use plantao_import::{UndoMode, undo_import};
 use plantao_proto::public::v1::{self, ItemKind, UndoStep};
 use std::time::Duration;
@@ -45,27 +44,22 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let id: Id = req.http.fields.parsed("id")?;
     let import = find_import(&req, id).await?;
     let counts = undo_import(&req.import_client_in(&req.unit)?, id, UndoMode::Count, &|_| {}).await?;
-    let (steps, left): (Vec<_>, Vec<_>) = counts
-        .iter()
-        .filter(|count| count.count > 0)
-        .partition(|count| matches!(count.step(), UndoStep::Withdrawn | UndoStep::Restored));
+    let present = counts.iter().filter(|count| count.count > 0);
+    let (steps, left) = present.partition(|count| matches!(count.step(), UndoStep::Withdrawn | UndoStep::Restored));
     let (steps, left) = (build_undo_table_rows(&req, steps).await?, build_undo_table_rows(&req, left).await?);
     req.page(TITLE, &UndoPage { req: &req, import, steps, left })
 }
 
 pub(crate) async fn apply(req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    match req.run_majority_change(apply_undo(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(apply_undo(&req)).await.or_show(req, show).await
 }
 
 async fn apply_undo(req: &StaffRequest) -> Result<String, Problem> {
     let (id, imports): (Id, _) = (req.http.fields.parsed("id")?, &req.http.app.imports);
     if imports.of_session(req.token()).is_some_and(|job| job.state().stage.is_confirmed()) {
         let what = "Você tem uma importação em andamento.";
-        return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Espere que ela termine, ou pare-a."));
+        return Err(Problem::conflict(what, "Nada foi desfeito. Espere que ela termine, ou pare-a."));
     }
     let permit = imports.try_permit()?;
     let client = req.import_client_in(&req.unit)?;
@@ -122,9 +116,8 @@ async fn booking_links(req: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String,
     let client = req.client_for_all_units()?;
     let mut bookings = Vec::new();
     for id in ids {
-        let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
         // A booking that the person may not read is counted in `unnamed`.
-        bookings.extend(client.get_appointment(request).await.ok().and_then(|found| found.appointment));
+        bookings.extend(read_booking(&client, id.clone()).await.ok().flatten());
     }
     let patients = PatientList::read(req, bookings.iter().map(|one| one.patient_id.clone()).collect()).await?;
     let link = |booking: v1::Appointment| {

@@ -59,12 +59,8 @@ pub(super) fn refusal_reason(row: &RefusedRow, layout: &TableLayout, issue: Opti
 pub(super) fn undo_count(count: &v1::UndoCount) -> String {
     let kind = count.kind().as_str_name().trim_start_matches("ITEM_KIND_").to_lowercase();
     let step = count.step().as_str_name().trim_start_matches("UNDO_STEP_").to_lowercase();
-    format!(
-        "{}: {} · {}",
-        say!(PtBr, "import-item-kind", key = kind),
-        format_count(count.count),
-        say!(PtBr, "import-undo-step", key = step)
-    )
+    let kind = say!(PtBr, "import-item-kind", key = kind);
+    format!("{kind}: {} · {}", format_count(count.count), say!(PtBr, "import-undo-step", key = step))
 }
 
 /// Returns the label and CSS class of the import's state.

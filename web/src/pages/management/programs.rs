@@ -2,10 +2,9 @@
 
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
-use axum::http::StatusCode;
 use plantao_client::services::{LINEARIZABLE, LOCAL, new_secret};
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
@@ -19,7 +18,6 @@ const ROLES: [(&str, &str); 2] =
 #[template(path = "programs.html")]
 struct ProgramsPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     programs: Vec<v1::RegisteredProgram>,
     /// The default grant in the form for a new program.
     usual: v1::ProgramGrant,
@@ -35,15 +33,12 @@ struct NewSecretPage {
 }
 
 pub(crate) async fn list(req: StaffRequest) -> PageResult {
-    let fields = &req.http.fields;
     let programs = req.client.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await?.programs;
     let [(narrowest_role, _), _] = ROLES;
     let narrowest =
         v1::ProgramGrant { role: narrowest_role.into(), unit_id: req.unit.id.clone(), ..Default::default() };
-    req.page(
-        "Pessoas",
-        &ProgramsPage { req: &req, fields, programs, usual: grant_from_form(fields).unwrap_or(narrowest) },
-    )
+    let usual = grant_from_form(&req.http.fields).unwrap_or(narrowest);
+    req.page("Pessoas", &ProgramsPage { req: &req, programs, usual })
 }
 
 pub(crate) async fn change(req: StaffRequest) -> PageResult {
@@ -51,10 +46,7 @@ pub(crate) async fn change(req: StaffRequest) -> PageResult {
         "cadastrar" | "segredo" => issue_secret(&req).await,
         _ => req.run_majority_change(apply_program_action(&req)).await,
     };
-    match answer {
-        Err(problem) => list(req.with_problem(problem)).await,
-        done => done,
-    }
+    answer.or_show(req, list).await
 }
 
 async fn issue_secret(req: &StaffRequest) -> PageResult {
@@ -92,13 +84,12 @@ async fn apply_program_action(req: &StaffRequest) -> Result<String, Problem> {
 
 async fn change_program(req: &StaffRequest, name: &str, step: Step) -> Result<(), Problem> {
     let request = v1::ManageProgramRequest { header: None, name: name.to_owned(), step: Some(step) };
-    let refused = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     req.client.manage_program(request).await.map(drop).map_err(|error| match error.code() {
-        Some(code::ALREADY_EXISTS) => refused(
+        Some(code::ALREADY_EXISTS) => Problem::refused(
             "Já existe um programa com este nome.",
             "Se o segredo dele se perdeu, clique em Alterar e crie outro.",
         ),
-        Some(code::NO_LEGAL_BASIS) => refused(
+        Some(code::NO_LEGAL_BASIS) => Problem::refused(
             "Enviar dados a outro país exige uma base legal.",
             "Peça ao encarregado de dados para registrá-la em Privacidade, na parte Países.",
         ),
@@ -118,7 +109,7 @@ fn grant_from_form(fields: &FormFields) -> Result<v1::ProgramGrant, Problem> {
 
 impl ProgramsPage<'_> {
     fn may_manage(&self) -> bool {
-        self.req.has_role(ClientRole::Manager) && self.req.works_fully()
+        self.req.can_decide_as(ClientRole::Manager)
     }
 
     fn may_confirm(&self) -> bool {
@@ -131,8 +122,7 @@ impl ProgramsPage<'_> {
 
     fn in_words(&self, grant: &v1::ProgramGrant) -> String {
         let role = ROLES.iter().find(|(role, _)| *role == grant.role).map_or("", |(_, words)| words);
-        let unit =
-            self.req.units.iter().find(|unit| unit.id == grant.unit_id).map_or("outra unidade", |unit| &unit.name);
+        let unit = self.req.own_unit(&grant.unit_id).map_or("outra unidade", |unit| &unit.name);
         let reach = if grant.unit_id.is_empty() { "toda a rede" } else { unit };
         let allergies = match grant.all_allergies {
             _ if !reads_charts_of_a_unit(grant) => "",

@@ -4,12 +4,12 @@ use super::merge::RegistrationComparison;
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
 use plantao_client::services::LOCAL;
 use plantao_net::identity::ClientRole;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ListDuplicatesResponse};
 
 #[derive(Template)]
 #[template(path = "duplicates.html")]
@@ -23,19 +23,14 @@ struct DuplicatesPage<'a> {
     next: Option<usize>,
 }
 
-pub(crate) async fn list_duplicates(
-    req: &StaffRequest,
-    patient_id: Bytes,
-    skip: u32,
-) -> Result<v1::ListDuplicatesResponse, Problem> {
+pub(super) async fn list(req: &StaffRequest, patient_id: Bytes, skip: u32) -> Result<ListDuplicatesResponse, Problem> {
     Ok(req.client.list_duplicates(v1::ListDuplicatesRequest { read: Some(LOCAL), patient_id, skip }).await?)
 }
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
-    let fields = &req.http.fields;
-    let patient = fields.id("paciente").unwrap_or_default();
-    let skip = fields.parsed("depois").unwrap_or(0);
-    let response = list_duplicates(&req, patient.clone(), skip).await?;
+    let patient = req.http.fields.id("paciente").unwrap_or_default();
+    let skip = req.http.fields.parsed("depois").unwrap_or(0);
+    let response = list(&req, patient.clone(), skip).await?;
     let ids = response.pairs.iter().flat_map(|pair| [pair.patient_id.clone(), pair.other_id.clone()]);
     let patients = PatientList::read(&req, ids.collect()).await?;
     let pairs = Vec::from_iter(response.pairs.iter().filter_map(|pair| {
@@ -56,8 +51,5 @@ pub(crate) async fn declare_distinct(req: StaffRequest) -> PageResult {
         req.track_write(req.client.tell_patients_apart(request).await?);
         Ok(format!("/parecidos?paciente={}&salvo=1", id_text(&fields.id("paciente").unwrap_or_default())))
     };
-    match req.run_majority_change(deciding).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(deciding).await.or_show(req, show).await
 }

@@ -1,10 +1,9 @@
 //! *Juntar cadastros*: the manager finds a second registration of a patient, compares the two, and merges or separates them.
 
-use crate::common::fields::FormFields;
-use crate::common::problem::{PageResult, Problem};
-use crate::pages::shared::patients::PatientView;
+use crate::common::problem::{PageResult, Problem, deny_unless};
+use crate::pages::shared::patients::{PatientView, read_patient, read_registration};
 use crate::pages::shared::{patients, words};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_fhir::readable;
@@ -16,7 +15,7 @@ use plantao_text::code;
 #[derive(Template)]
 #[template(path = "merge_search.html")]
 struct MergeSearchPage<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     main: PatientView,
     candidates: Vec<PatientView>,
 }
@@ -60,15 +59,13 @@ impl RegistrationComparison {
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    if !req.has_role(ClientRole::Manager) {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.has_role(ClientRole::Manager))?;
     if req.http.problem.is_none() {
         req.require_majority()?;
     }
-    let main = patients::read_patient(&req, req.http.fields.id("id")?).await?;
+    let main = read_patient(&req, req.http.fields.id("id")?).await?;
     if req.http.fields.has("outro") {
-        let other = patients::read_registration(&req, req.http.fields.id("outro")?, 0).await?;
+        let other = read_registration(&req, req.http.fields.id("outro")?, 0).await?;
         return req.page("Pacientes", &RegistrationComparison { main, other });
     }
     let matches = if req.http.fields.has("busca") {
@@ -77,22 +74,19 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         patients::find_patients(&req, By::Like(main.who.clone())).await?
     };
     let candidates = matches.found.into_iter().filter(|one| one.id != main.id).collect();
-    req.page("Pacientes", &MergeSearchPage { fields: &req.http.fields, main, candidates })
+    req.page("Pacientes", &MergeSearchPage { req: &req, main, candidates })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
     if !req.http.fields.has("acao") {
         return show(req).await;
     }
-    match req.run_majority_change(merge_or_separate(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(merge_or_separate(&req)).await.or_show(req, show).await
 }
 
 async fn merge_or_separate(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let main = patients::read_registration(req, fields.id("id")?, 0).await?;
+    let main = read_registration(req, fields.id("id")?, 0).await?;
     let main_id = main.stored.id;
     let duplicate_id = fields.id("outro")?;
     let undo = fields.get("acao") == "separar";
@@ -102,13 +96,8 @@ async fn merge_or_separate(req: &StaffRequest) -> Result<String, Problem> {
     } else {
         req.client_in_unit(req.units.iter().find(|unit| unit.id == main.stored.unit_id).unwrap_or(&req.unit))?
     };
-    let refused = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
-    let apart = v1::TellPatientsApartRequest {
-        header: None,
-        patient_id: main_id.clone(),
-        other_id: duplicate_id.clone(),
-        undo: false,
-    };
+    let other_id = duplicate_id.clone();
+    let apart = v1::TellPatientsApartRequest { header: None, patient_id: main_id.clone(), other_id, undo: false };
     match client.merge_patients(v1::MergePatientsRequest { header: None, duplicate_id, main_id, undo }).await {
         Ok(_) => {
             if undo {
@@ -117,9 +106,10 @@ async fn merge_or_separate(req: &StaffRequest) -> Result<String, Problem> {
             }
             Ok(format!("/paciente?id={}&salvo=1", main.id))
         }
-        Err(error) if error.code() == Some(code::DUPLICATE_PATIENT) => {
-            Err(refused("Os dois cadastros têm o mesmo CPF.", "Apague o CPF do cadastro errado e separe de novo."))
-        }
+        Err(error) if error.code() == Some(code::DUPLICATE_PATIENT) => Err(Problem::refused(
+            "Os dois cadastros têm o mesmo CPF.",
+            "Apague o CPF do cadastro errado e separe de novo.",
+        )),
         Err(error) => Err(match Problem::from(error) {
             denied if denied.status == StatusCode::FORBIDDEN => Problem { fix: explain_merge_denial(req), ..denied },
             other => other,

@@ -2,16 +2,15 @@
 
 use crate::cluster::service_state::ServiceState;
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::pages::shared::patient_bookings::{BookingListLimits, PatientBookings};
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
-use crate::pages::shared::patients::{PatientMatches, PatientView};
+use crate::pages::shared::patients::{PatientMatches, PatientView, read_patient, read_registration};
 use crate::pages::shared::units::UnitDirectory;
 use crate::pages::shared::{patients, words};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
-use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_fhir::readable;
 use plantao_fhir::readable::Fact;
@@ -36,7 +35,6 @@ const BOOKING_LIMITS: BookingListLimits = BookingListLimits { coming: 24, past: 
 #[template(path = "new_patient.html")]
 struct NewPatientPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     /// Probable duplicates.
     matches: PatientMatches,
 }
@@ -45,7 +43,6 @@ struct NewPatientPage<'a> {
 #[template(path = "patient.html")]
 struct RegistrationPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     header: PatientHeader<'a>,
     patient: &'a PatientView,
     duplicates: &'a [PatientView],
@@ -64,15 +61,8 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     if !req.http.fields.has("id") {
         return render_new_patient_form(req, PatientMatches::default());
     }
-    let patient = patients::read_patient(&req, req.http.fields.id("id")?).await?;
-    let mut duplicates = Vec::new();
-    for id in &patient.stored.duplicate_ids {
-        match patients::read_registration(&req, id.clone(), 0).await {
-            // A doubted erasure can hide one registration of a person.
-            Err(problem) if problem.is_erased() => {}
-            other => duplicates.push(other?),
-        }
-    }
+    let patient = read_patient(&req, req.http.fields.id("id")?).await?;
+    let duplicates = patient.read_duplicates(&req).await?;
     let edited = duplicates.iter().find(|one| one.id == req.http.fields.get("cadastro")).unwrap_or(&patient);
     for ((name, _), value) in FIELDS.into_iter().zip(form_values(&edited.own_demographics())) {
         req.http.fields.set_if_empty(name, value);
@@ -80,17 +70,15 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     req.http.fields.set_if_empty("versao", edited.stored.version);
     let mut visits = None;
     if req.offers_page("/agenda") {
-        visits = Some(
-            PatientBookings::read(&req, &UnitDirectory::read(&req).await?, &patient.stored.id, BOOKING_LIMITS).await?,
-        );
+        let places = UnitDirectory::read(&req).await?;
+        visits = Some(PatientBookings::read(&req, &places, &patient.stored.id, BOOKING_LIMITS).await?);
     }
     let header = PatientHeader::new(&req, &patient, PatientTab::Registration);
-    let fields = &req.http.fields;
     let (other_data, has_closed_data) = crate::pages::chart::imported_columns::facts_for_reception(&req, edited).await;
-    let pairs = super::duplicates::list_duplicates(&req, patient.stored.id.clone(), 0).await.unwrap_or_default().pairs;
+    let pairs = super::duplicates::list(&req, patient.stored.id.clone(), 0).await.unwrap_or_default().pairs;
     let page = RegistrationPage {
         req: &req,
-        fields,
+
         header,
         patient: &patient,
         duplicates: &duplicates,
@@ -109,13 +97,13 @@ fn render_new_patient_form(mut req: StaffRequest, matches: PatientMatches) -> Pa
         req.http.fields.set_if_empty(name, value);
     }
     req.http.fields.suggest_new_id()?;
-    req.page("Pacientes", &NewPatientPage { req: &req, fields: &req.http.fields, matches })
+    req.page("Pacientes", &NewPatientPage { req: &req, matches })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     if fields.has("obito") {
-        return Box::pin(save_death(req)).await;
+        return req.run_change(Box::pin(super::death::save_death_status(&req))).await.or_show(req, form).await;
     }
     if fields.has("id") {
         return save_correction(req).await;
@@ -135,19 +123,18 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
     }
     match req.run_change(register_patient(&req)).await {
         Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => ask_correct_or_new(req).await,
-        Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
+        outcome => outcome.or_show(req, form).await,
     }
 }
 
 /// Asks whether a changed, resubmitted form corrects the registered patient or describes a new one. Only the person knows.
 async fn ask_correct_or_new(mut req: StaffRequest) -> PageResult {
     req.wait_for_confirmed_writes().await;
-    let found = vec![patients::read_patient(&req, req.http.fields.id("novo")?).await?];
+    let found = vec![read_patient(&req, req.http.fields.id("novo")?).await?];
     req.http.fields.remove("novo");
     let what = "Este cadastro já tinha sido salvo, com outros dados.";
     let fix = "A sua mudança não foi salva. Se é a mesma pessoa, clique no nome dela e corrija o cadastro.";
-    let problem = Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
+    let problem = Problem::refused(what, fix);
     render_new_patient_form(req.with_problem(problem), PatientMatches { found, ..PatientMatches::default() })
 }
 
@@ -163,7 +150,7 @@ async fn register_patient(req: &StaffRequest) -> Result<String, Problem> {
     if !req.track_write(req.client.register_patient(request).await?).changed {
         // The name is encrypted, so the rules would treat a different patient on the same form as a retry.
         req.wait_for_confirmed_writes().await;
-        if form_values(&patients::read_registration(req, fields.id("novo")?, 0).await?.own_demographics()) != sent {
+        if form_values(&read_registration(req, fields.id("novo")?, 0).await?.own_demographics()) != sent {
             return Err(Problem::id_in_use());
         }
     }
@@ -176,15 +163,14 @@ async fn save_correction(mut req: StaffRequest) -> PageResult {
             let problem = merge_concurrent_change(&mut req).await?;
             form(req.with_problem(problem)).await
         }
-        Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
+        outcome => outcome.or_show(req, form).await,
     }
 }
 
 async fn amend_patient(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let patient_id = edited_registration_id(fields)?;
-    let stored = patients::read_registration(req, patient_id.clone(), 0).await?.own_demographics();
+    let stored = read_registration(req, patient_id.clone(), 0).await?.own_demographics();
     let mut who = demographics_from_form(fields);
     check_for_typos(&who, &stored, req.zone.today())?;
     if stored.social_name.is_some() && fields.get_all("social").next().is_some() {
@@ -209,8 +195,8 @@ async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Prob
     let id = edited_registration_id(&req.http.fields)?;
     let seen_version = req.http.fields.parsed("versao")?;
     req.wait_for_confirmed_writes().await;
-    let current = patients::read_registration(req, id.clone(), 0).await?;
-    let seen_values = match patients::read_registration(req, id, seen_version).await {
+    let current = read_registration(req, id.clone(), 0).await?;
+    let seen_values = match read_registration(req, id, seen_version).await {
         // The node may no longer have a provisional version. The person is then shown every difference.
         Err(_) if is_provisional(seen_version) => None,
         seen => Some(form_values(&seen?.own_demographics())),
@@ -231,7 +217,7 @@ async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Prob
         changes => format!("Alguém mudou isto depois que você abriu: {changes}"),
     };
     let fix = "O que você digitou continua abaixo e ainda não foi salvo. Confira e clique em Salvar.";
-    Ok(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix))
+    Ok(Problem::refused(&what, fix))
 }
 
 fn edited_registration_id(fields: &FormFields) -> Result<Bytes, Problem> {
@@ -261,16 +247,12 @@ fn demographics_from_form(fields: &FormFields) -> v1::Demographics {
 
 /// Refuses typos that the node accepts because imports contain them. A value that is already stored may stay.
 fn check_for_typos(who: &v1::Demographics, stored: &v1::Demographics, today: Date) -> Result<(), Problem> {
-    if who.birth_date != stored.birth_date && who.birth_date.parse().is_ok_and(|born: Date| born > today) {
-        return Err(Problem::invalid("A data de nascimento está no futuro."));
-    }
-    if who.phones.iter().any(|phone| phone.contains(char::is_alphabetic)) {
-        return Err(Problem::invalid("Em Telefones, digite só os números, separados por vírgula."));
-    }
-    if who.email != stored.email && !who.email.is_empty() && !is_email(&who.email) {
-        return Err(Problem::invalid("O e-mail está incompleto. Ele deve ser como maria@exemplo.com.br."));
-    }
-    Ok(())
+    let is_unborn = who.birth_date != stored.birth_date && who.birth_date.parse().is_ok_and(|born: Date| born > today);
+    refuse_if(is_unborn, "A data de nascimento está no futuro.")?;
+    let has_letters = who.phones.iter().any(|phone| phone.contains(char::is_alphabetic));
+    refuse_if(has_letters, "Em Telefones, digite só os números, separados por vírgula.")?;
+    let is_incomplete = who.email != stored.email && !who.email.is_empty() && !is_email(&who.email);
+    refuse_if(is_incomplete, "O e-mail está incompleto. Ele deve ser como maria@exemplo.com.br.")
 }
 
 fn is_email(text: &str) -> bool {
@@ -290,13 +272,6 @@ fn field_for_search_text(text: &str) -> Option<(&'static str, String)> {
         Some(("telefones", text.to_owned()))
     } else {
         (!text.contains(|c: char| c.is_ascii_digit())).then(|| ("nome", text.to_owned()))
-    }
-}
-
-async fn save_death(req: StaffRequest) -> PageResult {
-    match req.run_change(super::death::save_death_status(&req)).await {
-        Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
     }
 }
 

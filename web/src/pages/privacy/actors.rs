@@ -57,25 +57,19 @@ fn actor_row(actor: &v1::KnownActor) -> ActorRow {
     let units = if actor.units.is_empty() { "toda a rede".to_owned() } else { actor.units.join(", ") };
     let login = if actor.program { String::new() } else { format!("{} · ", actor.login) };
     let last = if actor.program { "Último uso" } else { "Última entrada" };
+    let tone = |idle_days| if idle_days > IDLE_DAYS_MAX { "warn" } else { "booked" };
     let state = match actor.idle_days {
         _ if actor.invited => ("Convite não usado".to_owned(), "mute"),
         None if actor.program => ("Uso não registrado".to_owned(), "mute"),
         None => ("Nenhuma entrada registrada".to_owned(), "mute"),
         Some(0) => (format!("{last} há menos de 1 dia"), "booked"),
-        Some(days) => (
-            format!("{last} há {}", words::pluralize(days as usize, "dia", "dias")),
-            if days > IDLE_DAYS_MAX { "warn" } else { "booked" },
-        ),
+        Some(days) => (format!("{last} há {}", words::pluralize(days as usize, "dia", "dias")), tone(days)),
     };
     // Label the web app's own certificate, because an officer who does not recognise it would ask to have it revoked.
     let roles =
         if actor.roles == ["web"] { "página do próprio Plantão".to_owned() } else { format_roles(&actor.roles) };
     let country =
         if actor.country.is_empty() { String::new() } else { format!(" · país dos dados: {}", actor.country) };
-    ActorRow {
-        name: actor.name.clone(),
-        about: format!("{login}{roles} · {units}{country}"),
-        state,
-        is_unreviewed: actor.unreviewed,
-    }
+    let about = format!("{login}{roles} · {units}{country}");
+    ActorRow { name: actor.name.clone(), about, state, is_unreviewed: actor.unreviewed }
 }

@@ -1,11 +1,10 @@
 //! *Alertas*: unusual use that waits for an explanation, or for an incident.
 
 use super::{
-    acts_as_officer, check_role, check_text_length, privacy_problem, refusal_problem, render_page, requested_page,
-    run_privacy_change,
+    acts_as_officer, check_role, check_text_length, privacy_problem, render_page, requested_page, run_privacy_change,
 };
 use crate::common::problem::{PageResult, Problem};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
@@ -42,31 +41,20 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match run_privacy_change(&req, review_alert(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    run_privacy_change(&req, review_alert(&req)).await.or_show(req, show).await
 }
 
 async fn review_alert(req: &StaffRequest) -> Result<String, Problem> {
-    let fields = &req.http.fields;
-    let explanation = check_text_length(fields.get("explicacao"), "Explicação", 1..=500)?;
-    let request = v1::ReviewAlertRequest { header: None, number: fields.parsed("alerta")?, explanation };
+    let explanation = check_text_length(req.http.fields.get("explicacao"), "Explicação", 1..=500)?;
+    let request = v1::ReviewAlertRequest { header: None, number: req.http.fields.parsed("alerta")?, explanation };
     req.client.review_alert(request).await.map_err(alert_review_problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
 fn alert_review_problem(error: plantao_client::Error) -> Problem {
-    match error.code() {
-        code @ Some(code::NEEDS_SECOND_PERSON) => Problem {
-            code,
-            ..refusal_problem(
-                "Este alerta é sobre você.",
-                "Nada foi alterado. Peça a revisão a um gestor ou a outro encarregado de dados.",
-            )
-        },
-        _ => privacy_problem(error),
-    }
+    let code @ Some(code::NEEDS_SECOND_PERSON) = error.code() else { return privacy_problem(error) };
+    let fix = "Nada foi alterado. Peça a revisão a um gestor ou a outro encarregado de dados.";
+    Problem { code, ..Problem::refused("Este alerta é sobre você.", fix) }
 }
 
 /// Returns `None` if the alert does not exist, or is too old for the search to reach.

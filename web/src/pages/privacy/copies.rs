@@ -4,19 +4,20 @@ use super::{
     actors, acts_as_officer, change_as_officer, check_role, privacy_problem, render_page, requested_page, words,
 };
 use crate::common::fields::id_text;
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::common::time;
 use crate::common::time::Zone;
 use crate::pages::shared::patient_list;
 use crate::pages::shared::patient_list::PatientList;
 use crate::session::menu::copy_tasks::is_open;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use data_encoding::HEXLOWER;
 use jiff::civil::{Date, time};
 use plantao_client::services::LOCAL;
 use plantao_net::identity::ClientRole;
-use plantao_proto::public::v1::{self, CopyRequestStage};
+use plantao_proto::public::v1::CopyRequestStage::{AwaitsDelivery, AwaitsExport, Cancelled, Delivered};
+use plantao_proto::public::v1::{self, CopyRequest, CopyRequestStage};
 
 pub(super) const PATH: &str = "/privacidade/copias";
 const PAGE_SIZE: u32 = 50;
@@ -49,18 +50,12 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
     let answer = req.client.list_copy_requests(request).await.map_err(privacy_problem)?;
     let mut lines = request_rows(&req, &answer.requests).await?;
     lines.sort_by_key(|line| !line.is_open);
-    render_page(
-        &req,
-        PATH,
-        &CopyRequestsPage { lines, is_officer: acts_as_officer(&req), next: HEXLOWER.encode(&answer.next_page_token) },
-    )
+    let next = HEXLOWER.encode(&answer.next_page_token);
+    render_page(&req, PATH, &CopyRequestsPage { lines, is_officer: acts_as_officer(&req), next })
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, close_copy_request(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    change_as_officer(&req, close_copy_request(&req)).await.or_show(req, show).await
 }
 
 async fn close_copy_request(req: &StaffRequest) -> Result<String, Problem> {
@@ -84,9 +79,7 @@ pub(super) async fn list_clinicians(req: &StaffRequest) -> Result<Vec<(String, S
 pub(super) async fn open_copy_request(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let received: Date = fields.parsed("recebido")?;
-    if received > req.zone.today() {
-        return Err(Problem::invalid("O dia do pedido não pode estar no futuro."));
-    }
+    refuse_if(received > req.zone.today(), "O dia do pedido não pode estar no futuro.")?;
     let request = v1::OpenCopyRequestRequest {
         header: None,
         id: fields.id("novo")?,
@@ -99,16 +92,13 @@ pub(super) async fn open_copy_request(req: &StaffRequest) -> Result<String, Prob
     Ok(format!("{PATH}?salvo=1"))
 }
 
-pub(super) async fn request_rows(
-    req: &StaffRequest,
-    requests: &[v1::CopyRequest],
-) -> Result<Vec<CopyRequestRow>, Problem> {
+pub(super) async fn request_rows(req: &StaffRequest, requests: &[CopyRequest]) -> Result<Vec<CopyRequestRow>, Problem> {
     let patients = PatientList::read(req, requests.iter().map(|one| one.patient_id.clone()).collect()).await?;
     // A clinician may not list people, and sees only their own requests.
     let is_known = !req.is_clinician() || req.offers_page("/privacidade");
     let people = if is_known { super::actors::list_actors(req).await.unwrap_or_default() } else { Vec::new() };
     let zone = &req.zone;
-    let line = |one: &v1::CopyRequest| {
+    let line = |one: &CopyRequest| {
         let has_left = people.iter().any(|person| person.id == one.clinician_id && person.ended);
         let (name, about) = patient_list::name_and_birth(&patients, &one.patient_id);
         let received = zone.date(one.received_ms);
@@ -121,41 +111,34 @@ pub(super) async fn request_rows(
             dates: format!("Pedido nº {}, recebido em {received} · prazo: {due}", one.number),
             progress: progress_text(zone, one, has_left),
             state: match one.stage() {
-                CopyRequestStage::Delivered => ("Entregue".to_owned(), "good"),
-                CopyRequestStage::Cancelled => ("Cancelado".to_owned(), "mute"),
+                Delivered => ("Entregue".to_owned(), "good"),
+                Cancelled => ("Cancelado".to_owned(), "mute"),
                 _ => words::deadline_badge(zone, &one.due_day),
             },
             is_open: is_open(one),
-            is_exported: one.stage() == CopyRequestStage::AwaitsDelivery,
+            is_exported: one.stage() == AwaitsDelivery,
         }
     };
     Ok(requests.iter().map(line).collect())
 }
 
-fn progress_text(zone: &Zone, request: &v1::CopyRequest, has_left: bool) -> String {
+fn progress_text(zone: &Zone, request: &CopyRequest, has_left: bool) -> String {
+    const REOPEN: &str = "Cancele este pedido e abra outro.";
     let clinician = &request.clinician;
     match request.stage() {
-        CopyRequestStage::AwaitsExport if has_left => {
-            format!(
-                "O acesso de {clinician} foi encerrado antes de a cópia ser baixada. Cancele este pedido e abra outro."
-            )
+        AwaitsExport if has_left => {
+            format!("O acesso de {clinician} foi encerrado antes de a cópia ser baixada. {REOPEN}")
         }
-        CopyRequestStage::AwaitsExport if request.permitted_until_ms <= time::now_ms() => {
-            format!(
-                "A permissão de {clinician} terminou sem que a cópia fosse baixada. Cancele este pedido e abra outro."
-            )
+        AwaitsExport if request.permitted_until_ms <= time::now_ms() => {
+            format!("A permissão de {clinician} terminou sem que a cópia fosse baixada. {REOPEN}")
         }
-        CopyRequestStage::AwaitsExport => format!("Falta {clinician} baixar a cópia, na página Cópias."),
-        CopyRequestStage::AwaitsDelivery => {
-            format!(
-                "{clinician} baixou a cópia em {}. Falta entregá-la ao paciente.",
-                zone.date_time(request.exported_ms)
-            )
+        AwaitsExport => format!("Falta {clinician} baixar a cópia, na página Cópias."),
+        AwaitsDelivery => {
+            let exported = zone.date_time(request.exported_ms);
+            format!("{clinician} baixou a cópia em {exported}. Falta entregá-la ao paciente.")
         }
-        CopyRequestStage::Delivered => {
-            format!("Preparada por {clinician} e entregue em {}.", zone.date(request.ended_ms))
-        }
-        CopyRequestStage::Cancelled => format!("Cancelado em {}.", zone.date(request.ended_ms)),
+        Delivered => format!("Preparada por {clinician} e entregue em {}.", zone.date(request.ended_ms)),
+        Cancelled => format!("Cancelado em {}.", zone.date(request.ended_ms)),
         CopyRequestStage::Unspecified => String::new(),
     }
 }

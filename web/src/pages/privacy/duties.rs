@@ -1,78 +1,60 @@
 //! The data protection officer's duties as *Resumo* words them, each with the screen on which it is done.
 
+use super::overview::OverviewItem;
 use super::reports::{access_review, countries, statement};
 use super::{HOME, alerts, copies, incidents, words};
-use crate::common::time::Zone;
+use crate::session::menu::privacy_tasks::duty_awaits_person;
+use crate::session::staff_request::StaffRequest;
 use plantao_proto::public::v1::{self, DutyKind};
 
-pub(super) struct DutyText {
-    pub(super) href: String,
-    pub(super) title: String,
-    pub(super) detail: String,
-}
-
-pub(super) fn describe_duty(zone: &Zone, duty: &v1::Duty) -> DutyText {
+pub(super) fn duty_item(req: &StaffRequest, duty: &v1::Duty) -> OverviewItem {
     let (number, count) = (duty.number, duty.count as usize);
     let file = if duty.practice { format!("o simulado nº {number}") } else { format!("o incidente nº {number}") };
+    let incident = &incidents::page_href(number)[..];
+    let counted = |verb, one, many| format!("{verb} {}", words::pluralize(count, one, many));
     let (href, title, detail) = match duty.kind() {
         DutyKind::IncidentNotices if duty.practice => {
-            (incidents::page_href(number), format!("Concluir {file}"), "É um treino: nada é enviado a ninguém")
+            (incident, format!("Concluir {file}"), "É um treino: nada é enviado a ninguém")
         }
-        DutyKind::IncidentNotices => {
-            (incidents::page_href(number), format!("Comunicar {file}"), "À ANPD e aos pacientes")
-        }
+        DutyKind::IncidentNotices => (incident, format!("Comunicar {file}"), "À ANPD e aos pacientes"),
         DutyKind::IncidentSupplement => {
-            (incidents::page_href(number), format!("Complementar {file}"), "A ANPD recebeu só a comunicação preliminar")
+            (incident, format!("Complementar {file}"), "A ANPD recebeu só a comunicação preliminar")
         }
-        DutyKind::IncidentDeclaration => (
-            incidents::page_href(number),
-            format!("Enviar a declaração d{file}"),
-            "A ANPD precisa saber que os pacientes foram avisados",
-        ),
-        DutyKind::IncidentClosing => {
-            (incidents::page_href(number), format!("Encerrar {file}"), "Não falta comunicar ninguém")
+        DutyKind::IncidentDeclaration => {
+            (incident, format!("Enviar a declaração d{file}"), "A ANPD precisa saber que os pacientes foram avisados")
         }
+        DutyKind::IncidentClosing => (incident, format!("Encerrar {file}"), "Não falta comunicar ninguém"),
         DutyKind::PatientCopy => {
-            (copies::PATH.into(), format!("Entregar a cópia do pedido nº {number}"), "Um paciente pediu os seus dados")
+            (copies::PATH, format!("Entregar a cópia do pedido nº {number}"), "Um paciente pediu os seus dados")
         }
-        DutyKind::Alerts => (
-            alerts::PATH.into(),
-            format!("Revisar {}", words::pluralize(count, "alerta", "alertas")),
-            "O Plantão notou um uso fora do comum",
-        ),
-        DutyKind::AccessReview => (
-            access_review::PATH.into(),
-            "Assinar a revisão de acessos".into(),
-            "A cada trimestre, para pessoas e programas",
-        ),
-        DutyKind::Practice => {
-            (incidents::PRACTICE_HREF.into(), "Fazer um simulado de incidente".into(), "A cada seis meses")
+        DutyKind::Alerts => {
+            (alerts::PATH, counted("Revisar", "alerta", "alertas"), "O Plantão notou um uso fora do comum")
         }
-        DutyKind::Residency => (
-            countries::PATH.into(),
-            format!(
-                "Confirmar o país de {}",
-                words::pluralize(count, "computador ou backup", "computadores ou backups")
-            ),
-            "Fora do Brasil, é preciso registrar uma base legal",
-        ),
+        DutyKind::AccessReview => {
+            (access_review::PATH, "Assinar a revisão de acessos".into(), "A cada trimestre, para pessoas e programas")
+        }
+        DutyKind::Practice => (incidents::PRACTICE_HREF, "Fazer um simulado de incidente".into(), "A cada seis meses"),
+        DutyKind::Residency => {
+            let title = counted("Confirmar o país de", "computador ou backup", "computadores ou backups");
+            (countries::PATH, title, "Fora do Brasil, é preciso registrar uma base legal")
+        }
         DutyKind::Statement => {
-            (statement::PATH.into(), "Completar o inventário".into(), "Faltam informações que só a clínica tem")
+            (statement::PATH, "Completar o inventário".into(), "Faltam informações que só a clínica tem")
         }
         DutyKind::Unspecified => {
-            (HOME.into(), "Tarefa que esta página não conhece".into(), "Peça à TI que conclua a atualização")
+            (HOME, "Tarefa que esta página não conhece".into(), "Peça à TI que conclua a atualização")
         }
     };
-    let until = if duty.due_day.is_empty() {
-        String::new()
-    } else {
-        format!(" · até {}", words::format_day(zone, &duty.due_day))
-    };
-    DutyText { href, title, detail: format!("{detail}{until}") }
+    let mut detail = detail.to_owned();
+    if !duty.due_day.is_empty() {
+        detail += &format!(" · até {}", words::format_day(&req.zone, &duty.due_day));
+    }
+    let is_task = duty_awaits_person(req, duty);
+    OverviewItem { href: href.into(), title, detail, state: state_badge(duty), is_task, action: "Abrir" }
 }
 
 /// Returns the label and CSS class of the duty's state.
-pub(super) fn state_badge(duty: &v1::Duty) -> (String, &'static str) {
+fn state_badge(duty: &v1::Duty) -> (String, &'static str) {
     match (duty.due_day.is_empty(), duty.due) {
         (true, true) => ("A fazer".to_owned(), "warn"),
         (true, false) => ("Em dia".to_owned(), "good"),

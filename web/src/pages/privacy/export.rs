@@ -8,9 +8,9 @@
 
 use super::copies::{self, CopyRequestRow};
 use super::{export_permit, privacy_problem};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::session::menu::copy_tasks;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
@@ -37,15 +37,15 @@ struct CopyExportPage<'a> {
     lines: Vec<CopyRequestRow>,
 }
 
+type ExportTask = JoinHandle<Result<(), Problem>>;
+
 struct ChannelWriter {
     pieces: mpsc::Sender<Bytes>,
     runtime: Handle,
 }
 
 pub(super) async fn show(mut req: StaffRequest) -> PageResult {
-    if !req.is_clinician() {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.is_clinician())?;
     let own = copy_tasks::list_exportable_copy_requests(&req).await.map_err(privacy_problem)?;
     if req.works_fully() {
         req.copy_tasks = copy_tasks::count_and_cache(&req, &own);
@@ -56,22 +56,14 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
 
 /// The download is a `POST`, because the cluster records the export.
 pub(super) async fn download(req: StaffRequest) -> PageResult {
-    match start_export(&req).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    start_export(&req).await.or_show(req, show).await
 }
 
 async fn start_export(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
     let number: u32 = req.http.fields.parsed("pedido")?;
-    if !req.is_clinician()
-        || !copy_tasks::list_exportable_copy_requests(req)
-            .await
-            .map_err(privacy_problem)?
-            .iter()
-            .any(|one| one.number == number)
-    {
+    let own = if req.is_clinician() { copy_tasks::list_exportable_copy_requests(req).await } else { Ok(Vec::new()) };
+    if !own.map_err(privacy_problem)?.iter().any(|one| one.number == number) {
         let what = "Este pedido não está com você, ou já foi encerrado.";
         return Err(Problem::new(StatusCode::FORBIDDEN, what, "Fale com o encarregado de dados."));
     }
@@ -93,14 +85,10 @@ async fn start_export(req: &StaffRequest) -> PageResult {
     };
     let disposition = format!("attachment; filename=\"copia-{number}.zip\"");
     let headers = [("content-type", "application/zip".to_owned()), ("content-disposition", disposition)];
-    Ok((headers, Body::from_stream(stream::iter([Ok(first)]).chain(remaining_export_stream(received, task))))
-        .into_response())
+    Ok((headers, Body::from_stream(stream::iter([Ok(first)]).chain(remaining_stream(received, task)))).into_response())
 }
 
-fn remaining_export_stream(
-    mut received: mpsc::Receiver<Bytes>,
-    task: JoinHandle<Result<(), Problem>>,
-) -> impl Stream<Item = io::Result<Bytes>> {
+fn remaining_stream(mut received: mpsc::Receiver<Bytes>, task: ExportTask) -> impl Stream<Item = io::Result<Bytes>> {
     let end = stream::once(task).filter_map(|outcome| {
         let has_failed = !matches!(outcome, Ok(Ok(())));
         std::future::ready(has_failed.then(|| Err(io::Error::other("the copy is incomplete"))))
@@ -144,7 +132,7 @@ mod tests {
             pipe.write_all(&vec![0; PIECE_BYTES_MAX + 1]).unwrap();
             outcome
         });
-        remaining_export_stream(received, task).map(|item| item.is_ok()).collect().await
+        remaining_stream(received, task).map(|item| item.is_ok()).collect().await
     }
 
     #[tokio::test]

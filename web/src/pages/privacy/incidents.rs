@@ -4,11 +4,10 @@ use super::{
     acts_as_officer, alerts, change_as_officer, check_role, check_text_length, past_time_from_form, privacy_problem,
     render_page, requested_page, words,
 };
-use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::common::time::Zone;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
@@ -34,7 +33,7 @@ struct IncidentListPage<'a> {
 #[derive(Template)]
 #[template(path = "privacy/new_incident.html")]
 struct NewIncidentForm<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
 }
 
 pub(super) async fn list(req: StaffRequest) -> PageResult {
@@ -53,20 +52,16 @@ pub(super) async fn form(mut req: StaffRequest) -> PageResult {
     }
     if req.http.fields.has("id") {
         let alert = alerts::find_alert(&req, req.http.fields.parsed("id")?).await?.ok_or_else(Problem::not_found)?;
-        req.http
-            .fields
-            .set_if_empty("titulo", alerts::incident_title(&alert).chars().take(TITLE_MAX).collect::<String>());
+        let title: String = alerts::incident_title(&alert).chars().take(TITLE_MAX).collect();
+        req.http.fields.set_if_empty("titulo", title);
     }
     req.http.fields.set_if_empty("quando", req.zone.datetime_local_value(time::now_ms()));
     req.http.fields.suggest_new_id()?;
-    render_page(&req, PATH, &NewIncidentForm { fields: &req.http.fields })
+    render_page(&req, PATH, &NewIncidentForm { req: &req })
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, open_incident(&req)).await {
-        Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
-    }
+    change_as_officer(&req, open_incident(&req)).await.or_show(req, form).await
 }
 
 async fn open_incident(req: &StaffRequest) -> Result<String, Problem> {

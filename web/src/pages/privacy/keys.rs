@@ -3,7 +3,7 @@
 use super::staff::StaffNames;
 use super::{check_acknowledged, check_role, privacy_problem, render_page, run_privacy_change, words};
 use crate::common::problem::{PageResult, Problem};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect};
 use data_encoding::HEXLOWER;
@@ -38,10 +38,7 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match run_privacy_change(&req, decide_rotation(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    run_privacy_change(&req, decide_rotation(&req)).await.or_show(req, show).await
 }
 
 /// The form names the rotation that the person saw, so it never confirms a later one.
@@ -91,9 +88,7 @@ fn is_undecided(rotation: &v1::Rotation) -> bool {
 
 impl KeysPage<'_> {
     fn may_confirm(&self, rotation: &v1::Rotation) -> bool {
-        self.req.works_fully()
-            && self.req.has_role(ClientRole::Manager)
-            && rotation.stage() == RotationStage::AwaitsManager
+        self.req.can_decide_as(ClientRole::Manager) && rotation.stage() == RotationStage::AwaitsManager
     }
 
     fn rotation_facts(&self, rotation: &v1::Rotation) -> Vec<(&'static str, String)> {

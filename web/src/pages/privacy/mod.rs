@@ -27,7 +27,7 @@ mod words;
 
 use super::shared::routing::{get, get_post, post};
 use crate::App;
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::common::time;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -41,6 +41,8 @@ use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_text::code;
+use reports::{access_review, countries, inventory, statement, statistics};
+use retention::{erasure, erasure_list, expired, holds, patient, report, request};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,14 +54,14 @@ type Tab = (&'static str, &'static str);
 /// Each group's caption and tabs. A group opens at its first tab.
 const TAB_GROUPS: [(&str, &[Tab]); 5] = [
     ("Resumo", &[(HOME, "Resumo")]),
-    ("Pedidos de pacientes", &[(retention::patient::PATH, "Um paciente"), (copies::PATH, "Pedidos de cópia")]),
+    ("Pedidos de pacientes", &[(patient::PATH, "Um paciente"), (copies::PATH, "Pedidos de cópia")]),
     (
         "Guarda e eliminação",
         &[
-            (retention::expired::PATH, "Prazos vencidos"),
-            (retention::holds::PATH, "Bloqueios legais"),
-            (retention::erasure::LIST_PATH, "Eliminações"),
-            (retention::erasure_list::PATH, "Lista de eliminações"),
+            (expired::PATH, "Prazos vencidos"),
+            (holds::PATH, "Bloqueios legais"),
+            (erasure::LIST_PATH, "Eliminações"),
+            (erasure_list::PATH, "Lista de eliminações"),
         ],
     ),
     (
@@ -74,10 +76,10 @@ const TAB_GROUPS: [(&str, &[Tab]); 5] = [
     (
         "Relatórios",
         &[
-            (reports::inventory::PATH, "Inventário"),
-            (reports::countries::PATH, "Países"),
-            (reports::access_review::PATH, "Revisão de acessos"),
-            (reports::statistics::PATH, "Estatísticas"),
+            (inventory::PATH, "Inventário"),
+            (countries::PATH, "Países"),
+            (access_review::PATH, "Revisão de acessos"),
+            (statistics::PATH, "Estatísticas"),
         ],
     ),
 ];
@@ -99,21 +101,15 @@ struct PrivacyPageLayout<'a> {
 pub(super) fn routes() -> Router<Arc<App>> {
     Router::new()
         .route(HOME, get_post(overview::show, overview::save))
-        .route(retention::expired::PATH, get(retention::expired::show))
-        .route(retention::patient::PATH, get_post(retention::patient::show, retention::patient::save))
-        .route("/privacidade/pedido", post(retention::request::save))
-        .route(retention::holds::PATH, get(retention::holds::show))
-        .route(retention::erasure::LIST_PATH, get(retention::erasure::list))
-        .route("/privacidade/eliminacao", get_post(retention::erasure::show, retention::erasure::save))
-        .route("/privacidade/relatorio", get(retention::report::show))
-        .route(
-            retention::erasure_list::PATH,
-            get_post(retention::erasure_list::show, retention::erasure_list::confirm_no_newer_erasure_list),
-        )
-        .route(
-            "/privacidade/lista/arquivo",
-            get_post(retention::erasure_list::download, retention::erasure_list::receive_upload),
-        )
+        .route(expired::PATH, get(expired::show))
+        .route(patient::PATH, get_post(patient::show, patient::save))
+        .route("/privacidade/pedido", post(request::save))
+        .route(holds::PATH, get(holds::show))
+        .route(erasure::LIST_PATH, get(erasure::list))
+        .route("/privacidade/eliminacao", get_post(erasure::show, erasure::save))
+        .route("/privacidade/relatorio", get(report::show))
+        .route(erasure_list::PATH, get_post(erasure_list::show, erasure_list::confirm_no_newer_erasure_list))
+        .route("/privacidade/lista/arquivo", get_post(erasure_list::download, erasure_list::receive_upload))
         .route(keys::PATH, get_post(keys::show, keys::save))
         .route(copies::PATH, get_post(copies::show, copies::save))
         .route(export::PATH, get_post(export::show, export::download))
@@ -124,11 +120,11 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route(incidents::NEW_PATH, get_post(incidents::form, incidents::save))
         .route(incidents::INCIDENT_PATH, get_post(incident::show, incident::save))
         .route("/privacidade/afetados.csv", get(incident::download_affected_contacts))
-        .route(reports::inventory::PATH, get(reports::inventory::show))
-        .route(reports::statement::PATH, get_post(reports::statement::show, reports::statement::save))
-        .route(reports::countries::PATH, get_post(reports::countries::show, reports::countries::save))
-        .route(reports::access_review::PATH, get_post(reports::access_review::show, reports::access_review::save))
-        .route(reports::statistics::PATH, get(reports::statistics::show))
+        .route(inventory::PATH, get(inventory::show))
+        .route(statement::PATH, get_post(statement::show, statement::save))
+        .route(countries::PATH, get_post(countries::show, countries::save))
+        .route(access_review::PATH, get_post(access_review::show, access_review::save))
+        .route(statistics::PATH, get(statistics::show))
 }
 
 fn render_page(req: &StaffRequest, tab: &'static str, content: &impl Template) -> PageResult {
@@ -138,12 +134,12 @@ fn render_page(req: &StaffRequest, tab: &'static str, content: &impl Template) -
 }
 
 fn check_role(req: &StaffRequest) -> Result<(), Problem> {
-    if req.offers_page(HOME) { Ok(()) } else { Err(Problem::denied()) }
+    deny_unless(req.offers_page(HOME))
 }
 
 /// Whether the page offers the changes that only an officer makes.
 fn acts_as_officer(req: &StaffRequest) -> bool {
-    req.has_role(ClientRole::Dpo) && req.works_fully()
+    req.can_decide_as(ClientRole::Dpo)
 }
 
 /// Like [`StaffRequest::run_majority_change`], and also clears the menu's cached count.
@@ -157,9 +153,7 @@ async fn run_privacy_change(req: &StaffRequest, change: impl Future<Output = Res
 
 /// Like [`run_privacy_change`], for changes that only an officer may make.
 async fn change_as_officer(req: &StaffRequest, write: impl Future<Output = Result<String, Problem>>) -> PageResult {
-    if !req.has_role(ClientRole::Dpo) {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.has_role(ClientRole::Dpo))?;
     run_privacy_change(req, write).await
 }
 
@@ -185,26 +179,20 @@ fn past_time_from_form(req: &StaffRequest, name: &'static str) -> Result<i64, Pr
 
 /// Checks a text against the node's length limits. The error names the field by its caption on the page.
 fn check_text_length(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Result<String, Problem> {
+    let most = lengths.end();
     match text.chars().count() {
         length if lengths.contains(&length) => Ok(text.to_owned()),
         0 => Err(Problem::bad_field(caption)),
-        length => Err(Problem::invalid(&format!(
-            "O campo “{caption}” tem {length} caracteres, e aceita até {}.",
-            lengths.end()
-        ))),
+        length => Err(Problem::invalid(&format!("O campo “{caption}” tem {length} caracteres, e aceita até {most}."))),
     }
 }
 
 /// Waits for the permit that a memory-hungry download holds until it ends.
 async fn export_permit(req: &StaffRequest) -> Result<OwnedSemaphorePermit, Problem> {
     let permit = tokio::time::timeout(PERMIT_TIMEOUT, Arc::clone(&req.http.app.export_permits).acquire_owned()).await;
-    permit.ok().and_then(Result::ok).ok_or_else(|| {
-        Problem::new(
-            StatusCode::TOO_MANY_REQUESTS,
-            "Outro arquivo grande está sendo baixado agora.",
-            "Repita quando ele terminar.",
-        )
-    })
+    let what = "Outro arquivo grande está sendo baixado agora.";
+    let busy = || Problem::new(StatusCode::TOO_MANY_REQUESTS, what, "Repita quando ele terminar.");
+    permit.ok().and_then(Result::ok).ok_or_else(busy)
 }
 
 fn csv_response(req: &StaffRequest, name: &str, mut csv: String) -> Response {
@@ -212,8 +200,7 @@ fn csv_response(req: &StaffRequest, name: &str, mut csv: String) -> Response {
         crate::session::gaps::other_units_warning(req).map(|why| format!("Esta lista pode estar incompleta. {why}"));
     csv.extend(warning.map(|line| plantao_privacy::spreadsheets::csv_row(&[line], b';') + "\r\n"));
     let disposition = format!("attachment; filename=\"{name}.csv\"");
-    ([("content-type", "text/csv; charset=utf-8".to_owned()), ("content-disposition", disposition)], csv)
-        .into_response()
+    ([("content-type", "text/csv; charset=utf-8"), ("content-disposition", &disposition)], csv).into_response()
 }
 
 /// Checks that the checkbox `ciente` is ticked, which every irreversible step requires.
@@ -221,14 +208,8 @@ pub(super) fn check_acknowledged(req: &StaffRequest) -> Result<(), Problem> {
     if req.http.fields.has("ciente") {
         return Ok(());
     }
-    Err(refusal_problem(
-        "Falta marcar a caixa de confirmação.",
-        "Nada foi alterado. Leia o aviso, marque a caixa e repita.",
-    ))
-}
-
-fn refusal_problem(what: &str, fix: &str) -> Problem {
-    Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix)
+    let fix = "Nada foi alterado. Leia o aviso, marque a caixa e repita.";
+    Err(Problem::refused("Falta marcar a caixa de confirmação.", fix))
 }
 
 /// Words an error of the privacy service. The page that shows the error also shows the current state.
@@ -249,7 +230,7 @@ pub(super) fn privacy_problem(error: Error) -> Problem {
         }
         _ => return error.into(),
     };
-    Problem { code, ..refusal_problem(what, fix) }
+    Problem { code, ..Problem::refused(what, fix) }
 }
 
 /// The page of a long list that the field `depois` names.

@@ -2,10 +2,10 @@
 
 use super::retention::{erasure_list, holds, patient};
 use super::{HOME, acts_as_officer, check_role, duties, keys, privacy_problem, render_page, run_privacy_change, words};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::pages::shared::patient_list::PatientList;
 use crate::session::menu::privacy_tasks::{OpenPrivacyMatters, duty_awaits_person, erasure_awaits_person};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client::services::LOCAL;
@@ -33,15 +33,15 @@ struct OverviewPage<'a> {
     chart_years: u32,
 }
 
-struct OverviewItem {
-    href: String,
-    title: String,
-    detail: String,
+pub(super) struct OverviewItem {
+    pub(super) href: String,
+    pub(super) title: String,
+    pub(super) detail: String,
     /// The label and CSS class of the item's state.
-    state: (String, &'static str),
-    is_task: bool,
+    pub(super) state: (String, &'static str),
+    pub(super) is_task: bool,
     /// The caption of a task's button.
-    action: &'static str,
+    pub(super) action: &'static str,
 }
 
 pub(super) async fn show(mut req: StaffRequest) -> PageResult {
@@ -52,7 +52,7 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     }
     // The deadlines of the law come first, then the decisions, then the upkeep.
     let duty_items = |is_wanted: fn(&v1::Duty) -> bool| -> Vec<OverviewItem> {
-        open.duties().iter().filter(|one| is_wanted(one)).map(|one| duty_item(&req, one)).collect()
+        open.duties().iter().filter(|one| is_wanted(one)).map(|one| duties::duty_item(&req, one)).collect()
     };
     let mut items = duty_items(|one| one.number != 0);
     items.extend(rotation_item(&req, &open).into_iter().chain(unchecked_erasure_list_item(&req, &open)));
@@ -81,31 +81,14 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match run_privacy_change(&req, set_retention(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    run_privacy_change(&req, set_retention(&req)).await.or_show(req, show).await
 }
 
 async fn set_retention(req: &StaffRequest) -> Result<String, Problem> {
     let chart_years = req.http.fields.parsed("anos")?;
-    if !CHART_YEARS.contains(&chart_years) {
-        return Err(Problem::invalid("O prazo dos prontuários vai de 20 a 100 anos."));
-    }
+    refuse_if(!CHART_YEARS.contains(&chart_years), "O prazo dos prontuários vai de 20 a 100 anos.")?;
     req.client.set_retention(v1::SetRetentionRequest { header: None, chart_years }).await.map_err(privacy_problem)?;
     Ok(format!("{HOME}?salvo=1"))
-}
-
-fn duty_item(req: &StaffRequest, duty: &v1::Duty) -> OverviewItem {
-    let duties::DutyText { href, title, detail } = duties::describe_duty(&req.zone, duty);
-    OverviewItem {
-        href,
-        title,
-        detail,
-        state: duties::state_badge(duty),
-        is_task: duty_awaits_person(req, duty),
-        action: "Abrir",
-    }
 }
 
 fn rotation_item(req: &StaffRequest, open: &OpenPrivacyMatters) -> Option<OverviewItem> {
@@ -146,10 +129,4 @@ async fn half_lifted_hold_items(req: &StaffRequest) -> Result<Vec<OverviewItem>,
         action: DECIDE_CAPTION,
     };
     Ok(holds.iter().map(item).collect())
-}
-
-impl OverviewPage<'_> {
-    fn may_set_retention(&self) -> bool {
-        acts_as_officer(self.req)
-    }
 }

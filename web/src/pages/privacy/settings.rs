@@ -1,13 +1,13 @@
 //! *Ajustes*: the limits of alerts, and the calendar of deadlines.
 
 use super::{acts_as_officer, change_as_officer, check_role, privacy_problem, render_page};
-use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use jiff::civil::Date;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
+use std::ops::RangeInclusive;
 
 pub(super) const PATH: &str = "/privacidade/ajustes";
 const HOLIDAYS_MAX: usize = 50;
@@ -17,7 +17,7 @@ const LEAP_YEAR: i16 = 2024;
 #[derive(Template)]
 #[template(path = "privacy/settings.html")]
 struct SettingsPage<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     is_officer: bool,
 }
 
@@ -36,25 +36,20 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
         let days: Vec<String> = now.holidays.iter().map(|day| day.rsplit('-').collect::<Vec<_>>().join("/")).collect();
         fields.replace("texto", days.join("\n"));
     }
-    render_page(&req, PATH, &SettingsPage { fields: &req.http.fields, is_officer: acts_as_officer(&req) })
+    render_page(&req, PATH, &SettingsPage { req: &req, is_officer: acts_as_officer(&req) })
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, save_settings(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    change_as_officer(&req, save_settings(&req)).await.or_show(req, show).await
 }
 
 async fn save_settings(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let number = |name| fields.get(name).parse::<u32>().ok();
-    let limit = |name| {
-        number(name)
-            .filter(|limit| (5..=10_000).contains(limit))
-            .ok_or_else(|| Problem::invalid("Cada limite vai de 5 a 10.000."))
+    let number = |name, range: RangeInclusive<u32>, what| {
+        fields.get(name).parse().ok().filter(|number| range.contains(number)).ok_or_else(|| Problem::invalid(what))
     };
-    let hour = |name| number(name).filter(|hour| *hour < 24).ok_or_else(|| Problem::invalid("As horas vão de 0 a 23."));
+    let limit = |name| number(name, 5..=10_000, "Cada limite vai de 5 a 10.000.");
+    let hour = |name| number(name, 0..=23, "As horas vão de 0 a 23.");
     let settings = v1::DeskSettings {
         charts_per_hour: limit("prontuarios")?,
         night_from: hour("noite")?,
@@ -75,9 +70,8 @@ fn parse_holidays(text: &str) -> Result<Vec<String>, Problem> {
     let days: Vec<String> =
         typed.map(|word| parse_holiday(word).ok_or_else(|| unknown(word))).collect::<Result<_, _>>()?;
     if days.len() > HOLIDAYS_MAX {
-        return Err(Problem::invalid(&format!(
-            "Cabem até {HOLIDAYS_MAX} feriados. Apague os dos anos que já passaram."
-        )));
+        let what = format!("Cabem até {HOLIDAYS_MAX} feriados. Apague os dos anos que já passaram.");
+        return Err(Problem::invalid(&what));
     }
     Ok(days)
 }

@@ -46,12 +46,11 @@ pub(super) fn format_day(zone: &Zone, day: &str) -> String {
 
 /// "Com prontuário · último registro em 04/03/2005"
 pub(super) fn last_entry(zone: &Zone, has_chart: bool, ms: i64) -> String {
-    let what = if has_chart {
-        "Com prontuário · último registro"
+    if has_chart {
+        format!("Com prontuário · último registro em {}", zone.date(ms))
     } else {
-        "Sem prontuário · último agendamento ou cadastro"
-    };
-    format!("{what} em {}", zone.date(ms))
+        format!("Sem prontuário · último agendamento ou cadastro em {}", zone.date(ms))
+    }
 }
 
 pub(super) const fn basis_label(basis: ErasureBasis) -> &'static str {

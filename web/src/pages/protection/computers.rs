@@ -13,53 +13,43 @@ pub(super) struct ComputerCard {
     pub(super) tone: &'static str,
     pub(super) facts: Vec<String>,
     /// The next step. Empty if nobody has to act.
-    pub(super) advice: String,
+    pub(super) advice: &'static str,
     pub(super) handover: Option<v1::Handover>,
 }
 
 impl ComputerCard {
     pub(super) fn new(computer: &v1::Computer, unit: &str, zone: &Zone) -> Self {
         let (word, tone, advice) = backup_verdict(computer);
-        Self {
-            name: computer.name.clone(),
-            unit: unit.to_owned(),
-            word,
-            tone,
-            facts: backup_facts(computer, zone),
-            advice,
-            handover: computer.handover.clone(),
-        }
+        let facts = backup_facts(computer, zone);
+        let handover = computer.handover.clone();
+        Self { name: computer.name.clone(), unit: unit.to_owned(), word, tone, facts, advice, handover }
     }
 }
 
 /// Returns the state's label, CSS class and advice. A late backup is explained by its cause, if that has its own remedy.
-fn backup_verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
+fn backup_verdict(computer: &v1::Computer) -> (&'static str, &'static str, &'static str) {
     match computer.state() {
-        BackupState::Removed => ("Retirado", "mute", "Se foi engano, avise a TI antes dessa data.".to_owned()),
+        BackupState::Removed => ("Retirado", "mute", "Se foi engano, avise a TI antes dessa data."),
         BackupState::NeedsRepair => {
-            ("Precisa de reparo", "bad", "Parte do backup se perdeu. Peça à TI para repará-lo.".to_owned())
+            ("Precisa de reparo", "bad", "Parte do backup se perdeu. Peça à TI para repará-lo.")
         }
-        _ if computer.account_expired => (
-            "Conta vencida",
-            "bad",
-            "Ele não faz backups desde a troca das chaves. Peça à TI para renovar a conta.".to_owned(),
-        ),
+        _ if computer.account_expired => {
+            ("Conta vencida", "bad", "Ele não faz backups desde a troca das chaves. Peça à TI para renovar a conta.")
+        }
         _ if computer.failed_at_ms != 0 => {
-            ("O último backup falhou", "bad", "Peça à TI para ver a causa nesse computador.".to_owned())
+            ("O último backup falhou", "bad", "Peça à TI para ver a causa nesse computador.")
         }
         _ if computer.needs_script => {
-            ("Falta reconfigurar", "bad", "Peça à TI para instalar nele a nova configuração do backup.".to_owned())
+            ("Falta reconfigurar", "bad", "Peça à TI para instalar nele a nova configuração do backup.")
         }
         BackupState::OnlyInUnit if computer.late => {
-            ("Atrasado", "warn", "Peça à TI para conferir a internet entre as unidades.".to_owned())
+            ("Atrasado", "warn", "Peça à TI para conferir a internet entre as unidades.")
         }
-        _ if computer.late => {
-            ("Atrasado", "warn", "Veja se o computador está ligado. Se estiver, avise a TI.".to_owned())
-        }
-        BackupState::Protected => ("Protegido", "good", String::new()),
-        BackupState::OnlyInUnit => ("Só nesta unidade", "booked", String::new()),
-        BackupState::NoBackup => ("Ainda sem backup", "warn", "Pergunte à TI quando ele fará um backup.".to_owned()),
-        BackupState::Unspecified => ("Sem informação", "mute", String::new()),
+        _ if computer.late => ("Atrasado", "warn", "Veja se o computador está ligado. Se estiver, avise a TI."),
+        BackupState::Protected => ("Protegido", "good", ""),
+        BackupState::OnlyInUnit => ("Só nesta unidade", "booked", ""),
+        BackupState::NoBackup => ("Ainda sem backup", "warn", "Pergunte à TI quando ele fará um backup."),
+        BackupState::Unspecified => ("Sem informação", "mute", ""),
     }
 }
 
@@ -76,10 +66,8 @@ fn backup_facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
             Some(ms) => format!("Tempo estimado para a segunda cópia: {}.", format_duration(ms)),
             None => "Ainda não há previsão para a segunda cópia.".to_owned(),
         };
-        facts.push(format!(
-            "O backup de {} está em um só local. {left}",
-            zone.format_short_datetime(computer.last_backup_ms)
-        ));
+        let taken = zone.format_short_datetime(computer.last_backup_ms);
+        facts.push(format!("O backup de {taken} está em um só local. {left}"));
     }
     if computer.failed_at_ms != 0 {
         facts.push(format!("Falhou em {}.", zone.format_short_datetime(computer.failed_at_ms)));

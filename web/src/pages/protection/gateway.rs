@@ -1,10 +1,9 @@
 //! The gateway section of *Proteção*: whether each unit's staff could keep working if its server stopped, and in which browsers.
 
-use crate::common::problem::Problem;
+use crate::common::problem::{Problem, refuse_if};
 use crate::gateway::short_code;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
-use axum::http::StatusCode;
 use data_encoding::HEXLOWER;
 use plantao_messages::gateway::UNPROVED;
 use plantao_net::identity::ClientRole;
@@ -25,10 +24,7 @@ impl<'a> GatewaySection<'a> {
     pub(super) async fn read(req: &'a StaffRequest) -> Option<Self> {
         let v1::ListBrowsersResponse { units, mut browsers, devices } =
             req.client.list_browsers(v1::ListBrowsersRequest {}).await.ok()?;
-        browsers.sort_by(|one, other| {
-            let key = |browser: &v1::Browser| (!browser.suspended, browser.node_name.clone(), -browser.signed_in_ms);
-            key(one).cmp(&key(other))
-        });
+        browsers.sort_by_key(|browser| (!browser.suspended, browser.node_name.clone(), -browser.signed_in_ms));
         Some(Self { req, units, browsers, devices })
     }
 
@@ -71,11 +67,7 @@ pub(super) async fn handle_gateway_form(req: &StaffRequest) -> Option<Result<Str
 
 async fn start_rehearsal(req: &StaffRequest) -> Result<String, Problem> {
     if !GatewaySection::read(req).await.is_some_and(|section| section.can_rehearse()) {
-        return Err(Problem::new(
-            StatusCode::CONFLICT,
-            "O ensaio não pode começar agora.",
-            "Veja na linha desta unidade o que falta.",
-        ));
+        return Err(Problem::conflict("O ensaio não pode começar agora.", "Veja na linha desta unidade o que falta."));
     }
     req.http.app.gateway.start_rehearsal();
     Ok("/protecao?ensaio=1".to_owned())
@@ -93,9 +85,7 @@ async fn excuse_device(req: &StaffRequest) -> Result<String, Problem> {
 async fn readmit_or_end_browsers(req: &StaffRequest) -> Result<String, Problem> {
     let ids = req.http.fields.get_all("navegador").map(|id| HEXLOWER.decode(id.as_bytes()).ok().map(Into::into));
     let browsers: Vec<_> = ids.collect::<Option<_>>().ok_or_else(|| Problem::bad_field("navegador"))?;
-    if browsers.is_empty() {
-        return Err(Problem::invalid("Marque pelo menos um navegador."));
-    }
+    refuse_if(browsers.is_empty(), "Marque pelo menos um navegador.")?;
     let keep = req.http.fields.get("acao") == "manter";
     req.client.judge_browsers(v1::JudgeBrowsersRequest { header: None, browsers, keep }).await?;
     Ok("/protecao?salvo=1".to_owned())

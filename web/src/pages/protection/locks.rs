@@ -5,7 +5,6 @@ use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::check_acknowledged;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
-use axum::http::StatusCode;
 use plantao_client::Error;
 use plantao_messages::{Lang, say};
 use plantao_net::identity::ClientRole;
@@ -125,9 +124,7 @@ fn describe_lock_state(req: &StaffRequest, server: &v1::ComputerLock) -> Vec<Str
         _ if server.keepers.is_empty() => {
             facts.push("Depois de uma falta de energia, é preciso digitar o código de desbloqueio.".to_owned())
         }
-        "" if server.has_portable_router => {
-            facts.push(say!(plantao_messages::Lang::PtBr, "change-portable-router", name = server.name))
-        }
+        "" if server.has_portable_router => facts.push(say!(Lang::PtBr, "change-portable-router", name = server.name)),
         "" if server.has_router => {}
         "" => facts.push("A rede não conhece o roteador dele, e não percebe se ele mudar de lugar.".to_owned()),
         names if server.is_blocked => facts.push(format!("A suspensão pode não ter chegado a: {names}.")),
@@ -165,11 +162,7 @@ impl UnlockPermissionOrder {
         let request = v1::OrderLockRequest { node_id: req.http.fields.parsed("no")?, block: self == Self::Block };
         with_lock_timeouts(&req.client).order_lock(request).await.map_err(|error| match error {
             Error::Denied(_) | Error::Refused(_) | Error::Invalid(_) | Error::NotFound(_) => error.into(),
-            _ => Problem::new(
-                StatusCode::GATEWAY_TIMEOUT,
-                "A confirmação não chegou.",
-                "A ordem pode não estar valendo. Repita, e ligue para a TI.",
-            ),
+            _ => Problem::unknown_outcome("A ordem pode não estar valendo. Repita, e ligue para a TI."),
         })
     }
 
@@ -191,11 +184,9 @@ impl UnlockPermissionOrder {
         };
         let of_unlock_servers = match self {
             Self::Block if silent.is_empty() => "A rede não desbloqueia mais esse computador.".to_owned(),
-            Self::Block => {
-                format!(
-                    "A ordem não chegou a: {silent}. Quem não a recebeu ainda pode desbloqueá-lo. Repita em alguns minutos."
-                )
-            }
+            Self::Block => format!(
+                "A ordem não chegou a: {silent}. Quem não a recebeu ainda pode desbloqueá-lo. Repita em alguns minutos."
+            ),
             Self::Allow if server.keepers.is_empty() => "Ainda é preciso digitar o código de desbloqueio.".to_owned(),
             Self::Allow if silent.is_empty() => {
                 "Se está trancado, ele se desbloqueia sozinho ao ser ligado à internet na próxima hora.".to_owned()
@@ -222,8 +213,7 @@ impl UnlockPermissionOrder {
         }
         if blocks {
             lines.push(
-                "Se foi um furto, ligue agora para a TI, que o retira da rede, e avise o encarregado de dados."
-                    .to_owned(),
+                "Se foi um furto, ligue agora para a TI, que o retira da rede, e avise o encarregado de dados.".into(),
             );
         }
         LockOrderOutcome { is_complete, title, lines }

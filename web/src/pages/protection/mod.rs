@@ -14,9 +14,9 @@ mod verdict;
 use super::privacy::{check_acknowledged, privacy_problem};
 use super::shared::claims::ClaimView;
 use crate::common::fields::id_text;
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::session::menu::handover_tasks;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use computers::ComputerCard;
 use plantao_client::retry::RetryPolicy;
@@ -94,12 +94,8 @@ impl ProtectionPage<'_> {
     }
 
     fn checks(&self) -> Vec<&v1::ProtectionLine> {
-        self.report
-            .lines
-            .iter()
-            .filter(|line| CHECK_TOPICS.contains(&line.topic.as_str()))
-            .filter(|line| !(self.report.stopped && line.topic == WRITE_OUTAGE_TOPIC))
-            .collect()
+        let lines = self.report.lines.iter().filter(|line| CHECK_TOPICS.contains(&line.topic.as_str()));
+        lines.filter(|line| !(self.report.stopped && line.topic == WRITE_OUTAGE_TOPIC)).collect()
     }
 
     fn an_hour_ago(&self) -> i64 {
@@ -108,26 +104,19 @@ impl ProtectionPage<'_> {
 
     /// The page on which this person can do a task.
     fn task_link<'t>(&self, task: &'t tasks::ManagerTask) -> Option<&'t (String, String)> {
-        let may_act = |address: &str| {
-            address.starts_with("/ajuda") || (self.req.has_role(ClientRole::Manager) && self.req.works_fully())
-        };
+        let may_act = |address: &str| address.starts_with("/ajuda") || self.req.can_decide_as(ClientRole::Manager);
         task.button.as_ref().filter(|(_, address)| may_act(address))
     }
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    if !req.has_role(ClientRole::Manager) {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.has_role(ClientRole::Manager))?;
     if let Some(order) = locks::UnlockPermissionOrder::from_fields(&req.http.fields) {
         return order.submit(req).await;
     }
     let answer = req.run_majority_change(decide_handover(&req)).await;
     req.http.app.handovers.clear();
-    match answer {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    answer.or_show(req, show).await
 }
 
 /// The form names the handover that the person saw, so it never confirms a later one.
@@ -141,10 +130,8 @@ async fn decide_handover(req: &StaffRequest) -> Result<String, Problem> {
     let all = handover_tasks::list_computers(req).await?;
     let computer = all.iter().find(|one| one.name == name).ok_or_else(Problem::not_found)?;
     // The manager's right holds in the computer's unit, which need not be the unit of this page.
-    let client = match req.units.iter().find(|unit| unit.id == computer.unit_id) {
-        Some(unit) => req.client_in_unit(unit)?,
-        None => req.client_for_all_units()?,
-    };
+    let unit = req.own_unit(&computer.unit_id);
+    let client = unit.map_or_else(|| req.client_for_all_units(), |unit| req.client_in_unit(unit))?;
     match fields.get("acao") {
         "confirmar" => {
             check_acknowledged(req)?;

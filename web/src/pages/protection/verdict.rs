@@ -16,38 +16,26 @@ impl ProtectionVerdict {
         let out = Vec::from_iter(report.places.iter().filter(is_out).map(|place| place.name.as_str()));
 
         let is_unknown = report.claims.iter().any(|claim| claim.status() == "unknown");
-        let (tone, title, reason) = if report.stopped {
-            (
-                "bad",
-                "O trabalho não está sendo confirmado: ligue para a TI".into(),
-                "“Posso atender?” diz o que a equipe pode fazer enquanto isso.",
-            )
+        let verdict = |tone, title: &str, reason| Self { tone, title: title.to_owned(), reason };
+        if report.stopped {
+            let title = "O trabalho não está sendo confirmado: ligue para a TI";
+            verdict("bad", title, "“Posso atender?” diz o que a equipe pode fazer enquanto isso.")
         } else if !out.is_empty() {
             let whom = if out.len() > 2 { format!("{} computadores", out.len()) } else { out.join(" e ") };
-            (
-                "warn",
-                format!("A clínica continua trabalhando, sem {whom}"),
-                "Os outros computadores confirmam o trabalho.",
-            )
+            let title = format!("A clínica continua trabalhando, sem {whom}");
+            verdict("warn", &title, "Os outros computadores confirmam o trabalho.")
         } else if count > 0 {
             let points = if count == 1 { "ponto pede" } else { "pontos pedem" };
-            ("warn", format!("{count} {points} atenção"), "A clínica pode trabalhar.")
+            verdict("warn", &format!("{count} {points} atenção"), "A clínica pode trabalhar.")
         } else if report.todo.iter().any(|item| item.id == "copies") {
-            ("warn", "A proteção está incompleta".into(), "Não está provado que tudo tem três cópias.")
+            verdict("warn", "A proteção está incompleta", "Não está provado que tudo tem três cópias.")
         } else if is_unknown {
-            (
-                "mute",
-                "Nem tudo foi conferido".into(),
-                "Nenhuma falha é conhecida. As linhas abaixo mostram o que não se sabe.",
-            )
+            let reason = "Nenhuma falha é conhecida. As linhas abaixo mostram o que não se sabe.";
+            verdict("mute", "Nem tudo foi conferido", reason)
         } else {
-            (
-                "good",
-                "Os dados estão protegidos".into(),
-                "As cópias foram conferidas, e um simulado trouxe os dados de volta.",
-            )
-        };
-        Self { tone, title, reason }
+            let reason = "As cópias foram conferidas, e um simulado trouxe os dados de volta.";
+            verdict("good", "Os dados estão protegidos", reason)
+        }
     }
 }
 

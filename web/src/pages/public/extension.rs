@@ -19,15 +19,8 @@ fn render_page(http: &BrowserRequest, is_done: bool) -> PageResult {
     let (Some(until_ms), Some(outbox)) = (http.cluster_view.extended_deadline_ms(), &http.cluster_view.outbox) else {
         return Ok(Redirect::to("/").into_response());
     };
-    http.page(
-        None,
-        "Prorrogar",
-        &ProvisionalExtensionForm {
-            http,
-            until: Zone::from_name(&outbox.time_zone).format_weekday_datetime(until_ms),
-            is_done,
-        },
-    )
+    let until = Zone::from_name(&outbox.time_zone).format_weekday_datetime(until_ms);
+    http.page(None, "Prorrogar", &ProvisionalExtensionForm { http, until, is_done })
 }
 
 pub(crate) async fn form(http: BrowserRequest) -> PageResult {

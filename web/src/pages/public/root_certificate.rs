@@ -1,13 +1,12 @@
 //! The steps that make a device trust the web app's certificate. They must open before it does, so plain HTTP serves them too.
 
 use crate::common::problem::{PageResult, Problem};
+use crate::pages::shared::words::qr_code_svg;
 use crate::session::browser_request::BrowserRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
 use data_encoding::BASE64;
 use plantao_client::images::sha256_of;
-use qrcode::QrCode;
-use qrcode::render::svg;
 
 #[derive(Template)]
 #[template(path = "trust.html")]
@@ -24,14 +23,9 @@ pub(crate) async fn show(http: BrowserRequest) -> PageResult {
     let origin = http.origin_for_links();
     let host = origin.trim_start_matches("https://").rsplit_once(':').map_or("", |(host, _)| host);
     let address = format!("http://{host}:{}/certificado", http.app.options.http.port());
-    let code = QrCode::new(&address).map_err(|_| Problem::not_found())?;
-    let picture = code.render::<svg::Color<'_>>().module_dimensions(5, 5).build();
-    let picture = picture[picture.find("<svg").unwrap_or(0)..].to_owned();
-    http.page(
-        None,
-        "Confiar nesta página",
-        &TrustCertificatePage { fingerprint: fingerprint(pem), origin, address, picture },
-    )
+    let picture = qr_code_svg(&address, 5).ok_or_else(Problem::not_found)?;
+    let page = TrustCertificatePage { fingerprint: fingerprint(pem), origin, address, picture };
+    http.page(None, "Confiar nesta página", &page)
 }
 
 /// An iPhone offers to install a certificate only if it comes with this type.

@@ -8,7 +8,6 @@ use crate::gateway;
 use crate::gateway::BrowserId;
 use crate::pages::chart::alerts::current_alerts_digest;
 use crate::pages::shared::claims::ClaimView;
-use crate::server::cookies::Cookie;
 use crate::session::banner::Banner;
 use crate::session::browser_request::BrowserRequest;
 use crate::session::staff_request::StaffRequest;
@@ -41,10 +40,8 @@ impl StatusPage<'_> {
         let is_shown =
             self.cluster_view.works_fully() && self.http.gateway_client().is_none() && !self.http.is_outside();
         let all = self.http.app.address.claims();
-        all.iter()
-            .filter(|claim| is_shown && claim.kind != Claim::Mail.name())
-            .filter_map(ClaimView::from_claim)
-            .collect()
+        let shown = all.iter().filter(|claim| is_shown && claim.kind != Claim::Mail.name());
+        shown.filter_map(ClaimView::from_claim).collect()
     }
 
     /// Describes the progress of the running backup.
@@ -85,11 +82,8 @@ impl StatusPage<'_> {
 }
 
 pub(crate) async fn show(http: BrowserRequest) -> PageResult {
-    http.page(
-        None,
-        "Posso atender?",
-        &StatusPage { http: &http, cluster_view: &http.cluster_view, readiness: failover_readiness(&http).await },
-    )
+    let readiness = failover_readiness(&http).await;
+    http.page(None, "Posso atender?", &StatusPage { http: &http, cluster_view: &http.cluster_view, readiness })
 }
 
 /// Says whether this browser could fail over. A navigation lacks the service worker's secret, so `live.js` refetches the page.
@@ -116,10 +110,8 @@ async fn failover_readiness(http: &BrowserRequest) -> String {
         Err(_) => String::new(),
         Ok(answer) if !answer.known => unknown,
         Ok(answer) if answer.lack.is_empty() => {
-            format!(
-                "Se o computador do Plantão parar, este navegador ({}) continua por meio de outra unidade.",
-                gateway::short_code(&browser.id())
-            )
+            let code = gateway::short_code(&browser.id());
+            format!("Se o computador do Plantão parar, este navegador ({code}) continua por meio de outra unidade.")
         }
         Ok(answer) => {
             format!("{NOT_READY}: {}.", plantao_messages::gateway::problem_and_remedy(Lang::PtBr, &answer.lack).0)
@@ -140,9 +132,7 @@ pub(crate) async fn heartbeat(http: BrowserRequest) -> PageResult {
 /// Answers the heartbeat of a signed-in page. The page must clear itself if its user has left or changed.
 pub(crate) async fn answer_signed_in_heartbeat(http: BrowserRequest) -> PageResult {
     // No node can check the session now, and the open page may be the only agenda left.
-    if http.cluster_view.service_state == ServiceState::Down
-        && http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)).is_some()
-    {
+    if http.cluster_view.service_state == ServiceState::Down && http.has_unlocked_session() {
         return heartbeat(http).await;
     }
     let Some(mut req) = StaffRequest::authenticate(http).await?.filter(|req| req.id() == req.http.fields.get("pessoa"))
@@ -176,20 +166,14 @@ pub(crate) async fn answer_signed_in_heartbeat(http: BrowserRequest) -> PageResu
 async fn wait_for_view_change(http: &BrowserRequest, unit: Option<&[u8]>) -> ClusterView {
     let mut cluster_view = http.app.cluster_view.clone();
     let seen = http.fields.get("versao");
-    drop(
-        tokio::time::timeout(
-            HEARTBEAT_WAIT,
-            cluster_view.wait_for(|cluster_view| cluster_view.current_page_version(unit, seen) != seen),
-        )
-        .await,
-    );
+    let change = cluster_view.wait_for(|view| view.current_page_version(unit, seen) != seen);
+    drop(tokio::time::timeout(HEARTBEAT_WAIT, change).await);
     cluster_view.borrow().clone()
 }
 
 fn heartbeat_body(http: &BrowserRequest, version: &str, service_state: ServiceState) -> serde_json::Value {
     let gateway = http.app.gateway.is_enabled().filter(|_| !http.is_outside());
-    let unlocked =
-        http.gateway_client().is_some() && http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)).is_some();
+    let unlocked = http.gateway_client().is_some() && http.has_unlocked_session();
     let tone = service_state.css_class();
     let word = service_state.headline();
     serde_json::json!({"version": version, "tone": tone, "word": word, "door": gateway, "unlocked": unlocked})

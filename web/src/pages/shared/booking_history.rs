@@ -2,18 +2,20 @@
 
 use super::directory::Directory;
 use super::words;
+use crate::session::receipts::Receipt;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
-use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_client::{Cluster, Error};
 use plantao_proto::provisional::is_provisional;
-use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow, Unspecified};
+use plantao_proto::public::v1::{self, AppointmentVersion};
 
 pub(crate) struct BookingHistory {
     pub(crate) patient_id: Bytes,
-    pub(crate) now: v1::AppointmentVersion,
+    pub(crate) now: AppointmentVersion,
     /// The earlier versions, newest first. `now` is not among them.
-    pub(crate) earlier: Vec<v1::AppointmentVersion>,
+    pub(crate) earlier: Vec<AppointmentVersion>,
 }
 
 /// One version, as the booking's page lists it.
@@ -42,7 +44,7 @@ impl BookingHistory {
         self.now.slot.clone().unwrap_or_default()
     }
 
-    pub(super) fn versions(&self) -> impl Iterator<Item = &v1::AppointmentVersion> {
+    pub(super) fn versions(&self) -> impl Iterator<Item = &AppointmentVersion> {
         std::iter::once(&self.now).chain(&self.earlier)
     }
 
@@ -57,10 +59,7 @@ impl BookingHistory {
     }
 
     /// Returns the earlier versions back to `since_ms`, each with a description of its change.
-    pub(crate) fn earlier_changes(
-        &self,
-        since_ms: i64,
-    ) -> impl Iterator<Item = (&v1::AppointmentVersion, &'static str)> {
+    pub(crate) fn earlier_changes(&self, since_ms: i64) -> impl Iterator<Item = (&AppointmentVersion, &'static str)> {
         let recent = self.earlier.iter().enumerate().take_while(move |(_, version)| version.at_ms >= since_ms);
         recent.map(|(at, version)| (version, describe_change(version, self.earlier.get(at + 1))))
     }
@@ -84,11 +83,38 @@ impl BookingHistory {
     }
 }
 
-pub(crate) fn author_name(version: &v1::AppointmentVersion) -> &str {
+impl Receipt {
+    /// Starts the receipt for a change of one booking, whose time is `slot`.
+    pub(crate) fn of_booking(req: &StaffRequest, action: &'static str, booking: Bytes, slot: &v1::Slot) -> Self {
+        Self { action, booking, detail: format_slot_time(req, slot), ..Self::default() }
+    }
+}
+
+/// Reads a booking from this node, without its encrypted content.
+pub(crate) async fn read_booking(client: &Cluster, appointment_id: Bytes) -> Result<Option<v1::Appointment>, Error> {
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id, content: false };
+    Ok(client.get_appointment(request).await?.appointment)
+}
+
+/// Changes a booking's state, and returns its new version.
+pub(crate) async fn set_booking_state(
+    req: &StaffRequest,
+    appointment_id: Bytes,
+    seen_version: u32,
+    state: v1::AppointmentState,
+    reason: &str,
+) -> Result<u32, Error> {
+    let state = state.into();
+    let reason = reason.to_owned();
+    let request = v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version, state, reason };
+    Ok(req.track_write(req.client.change_appointment_state(request).await?).version)
+}
+
+pub(crate) fn author_name(version: &AppointmentVersion) -> &str {
     [&version.author_name, &version.author].into_iter().find(|name| !name.is_empty()).map_or("Alguém", String::as_str)
 }
 
-fn describe_change(version: &v1::AppointmentVersion, previous: Option<&v1::AppointmentVersion>) -> &'static str {
+fn describe_change(version: &AppointmentVersion, previous: Option<&AppointmentVersion>) -> &'static str {
     let Some(previous) = previous else {
         return if version.version == 1 || is_provisional(version.version) { "agendou" } else { "alterou" };
     };
@@ -112,7 +138,7 @@ fn describe_change(version: &v1::AppointmentVersion, previous: Option<&v1::Appoi
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1 · Retorno · Chegou"
-pub(crate) fn version_summary(req: &StaffRequest, directory: &Directory, version: &v1::AppointmentVersion) -> String {
+pub(crate) fn version_summary(req: &StaffRequest, directory: &Directory, version: &AppointmentVersion) -> String {
     let place = format_slot(req, directory, &version.slot.clone().unwrap_or_default());
     let state =
         if version.confirmed && version.state() == Booked { "Confirmou" } else { words::state_label(version.state()) };

@@ -25,14 +25,8 @@ impl ClaimView {
             "fails" => ("warn", "não".to_owned()),
             _ => ("mute", "não se sabe".to_owned()),
         };
-        let answer = claims::claim_answer_sentence(
-            Lang::PtBr,
-            claim.status(),
-            claim.age_ms,
-            claim.read_age_ms,
-            claim.left_ms,
-            &why,
-        );
+        let v1::Claim { age_ms, read_age_ms, left_ms, .. } = *claim;
+        let answer = claims::claim_answer_sentence(Lang::PtBr, claim.status(), age_ms, read_age_ms, left_ms, &why);
         Some(Self { tone, label: kind.label(), title: kind.title(Lang::PtBr), answer, brief })
     }
 }

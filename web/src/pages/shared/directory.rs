@@ -7,7 +7,7 @@ use plantao_client::Error;
 use plantao_client::services::LOCAL;
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::ResourceKind;
+use plantao_proto::public::v1::{ResourceKind, Slot};
 
 pub(crate) struct DirectoryEntry {
     pub(crate) resource: v1::Resource,
@@ -37,7 +37,7 @@ impl Directory {
         let professionals =
             req.client.practitioners(v1::ListPractitionersRequest { read, unit_id: unit_id.clone(), page: None });
         let rooms = req.client.rooms(v1::ListRoomsRequest { read, unit_id, page: None });
-        let mut directory = Self { professionals: Vec::new(), rooms: Vec::new(), retired: Vec::new() };
+        let mut directory = Self::default();
         for one in professionals.try_collect::<Vec<_>>().await? {
             let list = if one.retired_ms == 0 { &mut directory.professionals } else { &mut directory.retired };
             list.push(entry(ResourceKind::Practitioner, one.id, one.name));
@@ -52,12 +52,15 @@ impl Directory {
         Ok(directory)
     }
 
+    /// Reads the directory with everybody and every room that these slots name.
+    pub(crate) async fn read_with_slots(req: &StaffRequest, slots: Vec<&Slot>) -> Result<Self, Error> {
+        let mut directory = Self::read(req).await?;
+        directory.add_guests_and_retired(req, &slots).await?;
+        Ok(directory)
+    }
+
     /// Adds the professionals of other units, and the retired professionals and rooms, that have one of these slots.
-    pub(crate) async fn add_guests_and_retired(
-        &mut self,
-        req: &StaffRequest,
-        slots: &[&v1::Slot],
-    ) -> Result<(), Error> {
+    pub(crate) async fn add_guests_and_retired(&mut self, req: &StaffRequest, slots: &[&Slot]) -> Result<(), Error> {
         let is_booked = |one: &mut DirectoryEntry| {
             slots.iter().any(|slot| [&slot.practitioner_id, &slot.room_id].contains(&&one.resource.id))
         };
@@ -69,16 +72,8 @@ impl Directory {
         let mut guests: Vec<_> = slots.iter().map(|slot| &slot.practitioner_id).collect();
         guests.retain(|id| self.find(id).is_none());
         if !guests.is_empty() {
-            let all: Vec<_> = req
-                .client
-                .practitioners(v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() })
-                .try_collect()
-                .await?;
-            self.professionals.extend(
-                all.into_iter()
-                    .filter(|one| guests.contains(&&one.id))
-                    .map(|one| entry(ResourceKind::Practitioner, one.id, one.name)),
-            );
+            let booked = list_professionals(req).await?.into_iter().filter(|one| guests.contains(&&one.id));
+            self.professionals.extend(booked.map(|one| entry(ResourceKind::Practitioner, one.id, one.name)));
         }
         Ok(())
     }
@@ -92,6 +87,12 @@ impl Directory {
     }
 }
 
-fn entry(kind: ResourceKind, id: axum::body::Bytes, name: String) -> DirectoryEntry {
+/// The professionals of all units.
+pub(crate) async fn list_professionals(req: &StaffRequest) -> Result<Vec<v1::Practitioner>, Error> {
+    let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
+    req.client.practitioners(request).try_collect().await
+}
+
+pub(crate) fn entry(kind: ResourceKind, id: axum::body::Bytes, name: String) -> DirectoryEntry {
     DirectoryEntry { id: id_text(&id), resource: v1::Resource { kind: kind.into(), id }, name }
 }

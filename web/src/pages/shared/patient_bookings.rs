@@ -2,10 +2,12 @@
 
 use super::patient_list::READS_AT_ONCE;
 use super::units::UnitDirectory;
-use super::{booking_history, pending_bookings, words};
+use super::{pending_bookings, words};
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::common::time;
+use crate::pages::shared::booking_history::join_parts;
+use crate::pages::shared::directory::list_professionals;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
@@ -17,7 +19,8 @@ use plantao_client::{Cluster, Error};
 use plantao_fhir::readable;
 use plantao_fhir::readable::Fact;
 use plantao_proto::provisional::is_provisional;
-use plantao_proto::public::v1::{self, AppointmentState};
+use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, NoShow};
+use plantao_proto::public::v1::{self, Appointment};
 
 /// A booking in a mistyped year must show up too, so that somebody can cancel it.
 const REACH_MS: i64 = 100 * 365 * 86_400_000;
@@ -46,6 +49,9 @@ pub(crate) struct PatientBookings {
     pub(crate) cancelling: Option<String>,
 }
 
+/// The services for which a patient came, each with its day.
+pub(crate) type DayServices = Vec<(Date, String)>;
+
 pub(crate) struct TodaysBooking {
     /// "hoje às 09:00, Laser, chegou há 6 min"
     pub(crate) line: String,
@@ -56,7 +62,7 @@ pub(crate) struct TodaysBooking {
 }
 
 pub(crate) struct BookingRow {
-    pub(crate) booking: v1::Appointment,
+    pub(crate) booking: Appointment,
     pub(crate) slot: v1::Slot,
     pub(crate) address: String,
     pub(crate) time: String,
@@ -80,22 +86,16 @@ impl PatientBookings {
         patient: &Bytes,
         wanted: BookingListLimits,
     ) -> Result<Self, Problem> {
-        let lists =
-            try_join_all(req.units.iter().map(|unit| list_bookings_in_unit(req, unit, patient)).collect::<Vec<_>>())
-                .await?;
-        let mut all: Vec<v1::Appointment> = lists.into_iter().flatten().collect();
-        all.retain(|booking| wanted.has_cancelled || booking.state() != AppointmentState::Cancelled);
+        let lists = req.units.iter().map(|unit| list_bookings_in_unit(req, unit, patient));
+        let mut all = Vec::from_iter(try_join_all(Vec::from_iter(lists)).await?.into_iter().flatten());
+        all.retain(|booking| wanted.has_cancelled || booking.state() != Cancelled);
         all.sort_by_key(start_ms);
         let midnight = req.zone.to_instant_ms(req.zone.today(), jiff::civil::Time::MIN)?;
         let (past, coming) = all.split_at(all.partition_point(|booking| start_ms(booking) < midnight));
         let listed_bookings: Vec<_> =
             coming.iter().take(wanted.coming).chain(past.iter().rev().take(wanted.past)).collect();
 
-        let mut professionals = Vec::new();
-        if !listed_bookings.is_empty() {
-            let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
-            professionals = req.client.practitioners(request).try_collect().await?;
-        }
+        let professionals = if listed_bookings.is_empty() { Vec::new() } else { list_professionals(req).await? };
         let rows =
             listed_bookings.into_iter().map(|booking| BookingRow::read(req, places, &professionals, booking, coming));
         let mut rows = try_join_all(rows.collect::<Vec<_>>()).await?;
@@ -122,21 +122,16 @@ impl PatientBookings {
             |row: &BookingRow| row.slot.unit_id == req.unit.id && req.zone.day(row.slot.start_ms) == req.zone.today();
         let is_named = |row: &BookingRow| id_text(&row.booking.id) == req.http.fields.get("agendamento");
         let is_own = |row: &BookingRow| is_named(row) || req.may_attend_patients_of(&row.slot.practitioner_id);
-        let is_open =
-            |row: &BookingRow| matches!(row.booking.state(), AppointmentState::Booked | AppointmentState::Arrived);
-        let rank = |row: &BookingRow| {
-            (!is_named(row), !is_own(row), !is_open(row), row.booking.state() != AppointmentState::Arrived)
-        };
+        let is_open = |row: &BookingRow| matches!(row.booking.state(), Booked | Arrived);
+        let rank = |row: &BookingRow| (!is_named(row), !is_own(row), !is_open(row), row.booking.state() != Arrived);
         let (at, _) =
             self.coming.iter().enumerate().filter(|(_, row)| is_today(row)).min_by_key(|(_, row)| rank(row))?;
         let row = self.coming.remove(at);
         let unfinished = (is_own(&row) && is_open(&row)).then(|| id_text(&row.booking.id));
-        let printed_line = booking_history::join_parts(&[&format!("horário em {}", row.full_time), &row.service]);
+        let printed_line = join_parts(&[&format!("horário em {}", row.full_time), &row.service]);
         let state = match row.booking.state() {
-            AppointmentState::Booked => String::new(),
-            AppointmentState::Arrived => {
-                format!("chegou {}", format_waiting_time(req, &row.booking).await).trim().to_owned()
-            }
+            Booked => String::new(),
+            Arrived => format!("chegou {}", format_waiting_time(req, &row.booking).await).trim().to_owned(),
             _ => row.state.to_lowercase(),
         };
         let mut parts = vec![format!("hoje às {}", req.zone.clock_time(row.slot.start_ms)), row.service, state];
@@ -157,8 +152,8 @@ impl BookingRow {
         req: &StaffRequest,
         places: &UnitDirectory,
         professionals: &[v1::Practitioner],
-        booking: &v1::Appointment,
-        coming: &[v1::Appointment],
+        booking: &Appointment,
+        coming: &[Appointment],
     ) -> Result<Self, Error> {
         let slot = booking.slot.clone().unwrap_or_default();
         let unit = req.units.iter().find(|unit| unit.id == slot.unit_id).unwrap_or(&req.unit);
@@ -187,16 +182,12 @@ impl BookingRow {
 }
 
 /// The services for which the patient came on these days, in the person's units. Each is an audited read.
-pub(crate) async fn read_services_on_days(
-    req: &StaffRequest,
-    patient: &Bytes,
-    days: &[Date],
-) -> Result<Vec<(Date, String)>, Error> {
+pub(crate) async fn read_services(req: &StaffRequest, patient: &Bytes, days: &[Date]) -> Result<DayServices, Error> {
     let mut reads = Vec::new();
     for unit in &req.units {
         for booking in list_bookings_in_unit(req, unit, patient).await? {
             let day = req.zone.day(start_ms(&booking));
-            let is_missed = matches!(booking.state(), AppointmentState::Cancelled | AppointmentState::NoShow);
+            let is_missed = matches!(booking.state(), Cancelled | NoShow);
             if days.contains(&day) && !is_missed {
                 reads.push((day, req.client_in_unit(unit)?, booking));
             }
@@ -213,11 +204,12 @@ pub(crate) async fn list_bookings_in_unit(
     req: &StaffRequest,
     unit: &v1::SessionUnit,
     patient: &Bytes,
-) -> Result<Vec<v1::Appointment>, Error> {
+) -> Result<Vec<Appointment>, Error> {
     let now = time::now_ms();
+    let of = Some(v1::list_appointments_request::Of::PatientId(patient.clone()));
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),
-        of: Some(v1::list_appointments_request::Of::PatientId(patient.clone())),
+        of,
         from_ms: now - REACH_MS,
         to_ms: now + REACH_MS,
         page: None,
@@ -225,20 +217,20 @@ pub(crate) async fn list_bookings_in_unit(
     req.client_in_unit(unit)?.appointments(request).try_collect().await
 }
 
-async fn read_booking_content(client: &Cluster, booking: &v1::Appointment) -> Result<v1::Appointment, Error> {
+async fn read_booking_content(client: &Cluster, booking: &Appointment) -> Result<Appointment, Error> {
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: booking.id.clone(), content: true };
     Ok(client.get_appointment(request).await?.appointment.unwrap_or_default())
 }
 
 /// Returns the waiting time, such as "há 6 min". The text is optional, so a failure leaves it empty.
-async fn format_waiting_time(req: &StaffRequest, booking: &v1::Appointment) -> String {
+async fn format_waiting_time(req: &StaffRequest, booking: &Appointment) -> String {
     let request = v1::ListAppointmentVersionsRequest { read: Some(LOCAL), appointment_id: booking.id.clone() };
     let mut versions = req.client.list_appointment_versions(request).await.unwrap_or_default().versions;
     versions.sort_by_key(|version| std::cmp::Reverse(version.version));
-    let since_arrival = versions.iter().take_while(|version| version.state() == AppointmentState::Arrived);
+    let since_arrival = versions.iter().take_while(|version| version.state() == Arrived);
     since_arrival.last().map(|arrival| time::format_age(arrival.at_ms)).unwrap_or_default()
 }
 
-fn start_ms(booking: &v1::Appointment) -> i64 {
+fn start_ms(booking: &Appointment) -> i64 {
     booking.slot.as_ref().map_or(0, |slot| slot.start_ms)
 }

@@ -23,12 +23,7 @@ const TABS: [(PatientTab, &str, &str, &[ClientRole]); 5] = [
     (PatientTab::Chart, "/prontuario?paciente=", "Prontuário", &[Clinician]),
     (PatientTab::Photos, "/fotos?paciente=", "Fotos", &[Clinician]),
     (PatientTab::Documents, "/documentos?paciente=", "Documentos", &[Clinician, Reception, Dpo]),
-    (
-        PatientTab::Consents,
-        "/termos?paciente=",
-        "Termos",
-        &[Clinician, Dpo, ClientRole::Reception, ClientRole::Manager],
-    ),
+    (PatientTab::Consents, "/termos?paciente=", "Termos", &[Clinician, Dpo, Reception, Manager]),
     (PatientTab::Registration, "/paciente?id=", "Cadastro", &[Clinician, Reception, Manager, Dpo]),
 ];
 
@@ -38,7 +33,7 @@ pub(crate) struct PatientHeader<'a> {
     req: &'a StaffRequest,
     patient: &'a PatientView,
     current: PatientTab,
-    today: Option<&'a TodaysBooking>,
+    pub(crate) today: Option<&'a TodaysBooking>,
 }
 
 impl<'a> PatientHeader<'a> {
@@ -46,16 +41,11 @@ impl<'a> PatientHeader<'a> {
         Self { req, patient, current, today: None }
     }
 
-    pub(crate) fn with_todays_booking(self, today: Option<&'a TodaysBooking>) -> Self {
-        Self { today, ..self }
-    }
-
     /// Returns each tab's URL, its caption, and whether it is the current tab.
     fn tabs(&self) -> Vec<(String, &'static str, bool)> {
         let offered = TABS.iter().filter(|(.., roles)| self.req.has_any_role(roles));
-        offered
-            .map(|(tab, path, caption, _)| (format!("{path}{}", self.patient.id), *caption, *tab == self.current))
-            .collect()
+        let id = &self.patient.id;
+        offered.map(|(tab, path, caption, _)| (format!("{path}{id}"), *caption, *tab == self.current)).collect()
     }
 
     fn age(&self) -> Option<String> {

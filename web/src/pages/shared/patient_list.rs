@@ -1,8 +1,9 @@
 //! Reads all patients that a list names, concurrently.
 
-use super::patients::{self, PatientView};
+use super::patients::PatientView;
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
+use crate::pages::shared::patients::read_patient;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
 use futures_util::future::join_all;
@@ -21,7 +22,7 @@ impl PatientList {
         let ids: Vec<Bytes> = ids.into_iter().filter(|id| !id.is_empty()).collect();
         let mut patients = BTreeMap::new();
         for some in ids.chunks(READS_AT_ONCE) {
-            let answers = join_all(some.iter().map(|id| patients::read_patient(req, id.clone()))).await;
+            let answers = join_all(some.iter().map(|id| read_patient(req, id.clone()))).await;
             for (id, answer) in some.iter().zip(answers) {
                 // One erased patient must not hide the whole list.
                 if !answer.as_ref().is_err_and(|problem| problem.status.is_client_error()) {

@@ -2,7 +2,7 @@
 
 use super::words;
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::session::staff_request::StaffRequest;
 use crate::session::unit_links;
 use askama::Template;
@@ -37,14 +37,13 @@ pub(crate) struct PatientMatches {
 #[template(path = "patients.html")]
 struct SearchPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     answers: MatchList<'a>,
 }
 
 #[derive(Template)]
 #[template(path = "matches.html")]
 struct MatchList<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     matches: PatientMatches,
 }
 
@@ -52,30 +51,26 @@ impl SearchPage<'_> {
     /// Returns the time of the free slot that led to this search, such as "terça, 22 de dezembro, às 11:00".
     fn chosen_time(&self) -> Option<String> {
         let zone = &self.req.zone;
-        let ms = zone.parse_fields_ms(self.fields, "dia", "hora").ok()?;
+        let ms = zone.parse_fields_ms(&self.req.http.fields, "dia", "hora").ok()?;
         Some(format!("{}, às {}", zone.long_date(zone.day(ms)), zone.clock_time(ms)))
     }
 }
 
 pub(crate) async fn search(mut req: StaffRequest) -> PageResult {
-    if !req.offers_page("/pacientes") {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.offers_page("/pacientes"))?;
     if req.http.fields.has("digitando") {
         return render_matches(&req).await;
     }
     let matches = search_from_form(&mut req).await?;
-    let fields = &req.http.fields;
-    req.page("Pacientes", &SearchPage { req: &req, fields, answers: MatchList { fields, matches } })
+    req.page("Pacientes", &SearchPage { req: &req, answers: MatchList { req: &req, matches } })
 }
 
 /// Renders only the list of matches, for `search.js`.
 async fn render_matches(req: &StaffRequest) -> PageResult {
-    let fields = &req.http.fields;
-    let list = match find_patients(req, By::Typing(fields.get("busca").into())).await {
+    let list = match find_patients(req, By::Typing(req.http.fields.get("busca").into())).await {
         // A partly typed date is not reported as an error.
         Err(Error::Invalid(_)) => "<p>Continue digitando, ou tecle Enter para buscar.</p>".to_owned(),
-        matches => MatchList { fields, matches: matches? }.render()?,
+        matches => MatchList { req, matches: matches? }.render()?,
     };
     Ok(Html(unit_links::add_unit_to_page(list, &req.unit.slug)).into_response())
 }
@@ -111,12 +106,8 @@ pub(crate) async fn read_patient(req: &StaffRequest, id: Bytes) -> Result<Patien
 }
 
 /// Reads exactly this registration, even if it was merged into another. Version 0 is the current version.
-pub(crate) async fn read_registration(
-    req: &StaffRequest,
-    patient_id: Bytes,
-    version: u32,
-) -> Result<PatientView, Problem> {
-    let answer = req.client.get_patient(v1::GetPatientRequest { read: Some(LOCAL), patient_id, version }).await?;
+pub(crate) async fn read_registration(req: &StaffRequest, id: Bytes, version: u32) -> Result<PatientView, Problem> {
+    let answer = req.client.get_patient(v1::GetPatientRequest { read: Some(LOCAL), patient_id: id, version }).await?;
     answer.patient.map(PatientView::from).ok_or_else(Problem::not_found)
 }
 
@@ -133,6 +124,19 @@ impl PatientView {
     /// The ids of the registrations that are merged into this one, for forms and for `tab.js`.
     pub(crate) fn merged_ids(&self) -> String {
         Vec::from_iter(self.stored.duplicate_ids.iter().map(|id| id_text(id))).join(" ")
+    }
+
+    /// Reads the registrations that are merged into this one.
+    pub(crate) async fn read_duplicates(&self, req: &StaffRequest) -> Result<Vec<Self>, Problem> {
+        let mut duplicates = Vec::new();
+        for id in &self.stored.duplicate_ids {
+            match read_registration(req, id.clone(), 0).await {
+                // A doubted erasure can hide one registration of a person.
+                Err(problem) if problem.is_erased() => {}
+                other => duplicates.push(other?),
+            }
+        }
+        Ok(duplicates)
     }
 
     pub(crate) const fn is_provisional(&self) -> bool {

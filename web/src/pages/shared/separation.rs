@@ -5,6 +5,7 @@
 
 use super::patients;
 use crate::common::problem::Problem;
+use crate::pages::shared::patients::read_patient;
 use crate::session::staff_request::StaffRequest;
 use axum::http::StatusCode;
 use plantao_client::Id;
@@ -21,12 +22,11 @@ pub(crate) async fn check_patients_still_merged(req: &StaffRequest) -> Result<()
         return Ok(());
     }
     req.wait_for_confirmed_writes().await;
-    let main = patients::read_patient(req, fields.id("paciente")?).await?;
+    let main = read_patient(req, fields.id("paciente")?).await?;
     let is_apart = |id: &Id| id.to_wire() != main.stored.id && !main.stored.duplicate_ids.contains(&id.to_wire());
     let Some(apart) = others.into_iter().find(is_apart) else { return Ok(()) };
-    let other = patients::read_patient(req, apart.to_wire())
-        .await
-        .map_or_else(|_| "outra pessoa".to_owned(), |it| describe_patient(&it));
+    let other = read_patient(req, apart.to_wire()).await;
+    let other = other.map_or_else(|_| "outra pessoa".to_owned(), |it| describe_patient(&it));
     Err(which_patient_problem(&describe_patient(&main), &other))
 }
 
@@ -42,7 +42,7 @@ pub(crate) async fn check_wrong_merge_warning_seen(req: &StaffRequest) -> Result
     let request = v1::ListRecordsRequest { read: Some(LOCAL), patient_id, page, ..Default::default() };
     // A failed read does not block the note, because a chart that cannot be read may still accept writes.
     if req.client.list_records(request).await.is_ok_and(|found| has_wrong_merge_warning(&found.gaps)) {
-        let main = describe_patient(&patients::read_patient(req, fields.id("paciente")?).await?);
+        let main = describe_patient(&read_patient(req, fields.id("paciente")?).await?);
         let what = format!("Ainda não foi salvo: o cadastro de {main} foi separado do de outra pessoa.");
         let fix = "Confira se o paciente é este e se as alergias e os registros são dele. Depois marque “Conferi” e salve de novo.";
         return Err(Problem::new(StatusCode::PRECONDITION_FAILED, &what, fix));

@@ -1,8 +1,12 @@
 //! Formats values for display in Portuguese.
 
+use crate::pages::shared::booking_history::join_parts;
+use plantao_fhir::readable::describe_death;
 pub(crate) use plantao_fhir::readable::{format_cpf, format_phone};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{AppointmentState, Demographics, Person};
+use qrcode::QrCode;
+use qrcode::render::svg::Color;
 
 /// Translates the audit key of a role, an action or a kind of object.
 pub(crate) fn translate_audit_key(key: &str) -> String {
@@ -61,19 +65,19 @@ pub(crate) fn tel_link_number(digits: &str) -> String {
     }
 }
 
+/// Draws `text` as a QR code, for use inside HTML. Returns `None` if the text is too long.
+pub(crate) fn qr_code_svg(text: &str, module_pixels: u32) -> Option<String> {
+    let picture = QrCode::new(text).ok()?.render::<Color<'_>>().module_dimensions(module_pixels, module_pixels).build();
+    Some(picture[picture.find("<svg").unwrap_or(0)..].to_owned())
+}
+
 pub(crate) fn birth_date(who: &Demographics) -> String {
     plantao_fhir::readable::format_date(&who.birth_date)
 }
 
 /// Returns the details that tell namesakes apart.
 pub(crate) fn identifying_details(who: &Demographics) -> String {
-    let mut parts = vec![
-        plantao_fhir::readable::describe_death(who).unwrap_or_default(),
-        birth_date(who),
-        format_phones(&who.phones),
-    ];
-    parts.retain(|part| !part.is_empty());
-    parts.join(" · ")
+    join_parts(&[&describe_death(who).unwrap_or_default(), &birth_date(who), &format_phones(&who.phones)])
 }
 
 /// Marks a deceased patient's name in a list of people to telephone. The mark comes first, because a narrow card cuts the end.

@@ -1,5 +1,7 @@
 //! The unit's future bookings that overlap a block, perhaps one made by another unit. The menu counts them as *Pendências*.
 
+use crate::common::time::now_ms;
+use crate::session::menu::within_timeout;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
 use plantao_client::Error;
@@ -7,10 +9,6 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
-
-/// Timeout for the menu's count, which is not worth a slow page.
-const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Caches each unit's last count, with the version that the unit's pages had at that time.
 #[derive(Default)]
@@ -33,16 +31,13 @@ pub(crate) async fn count_blocked_bookings(req: &StaffRequest) -> usize {
     let counts = || req.http.app.blocked.counts.lock().unwrap_or_else(PoisonError::into_inner);
     let version = |count| match count {
         0 => cluster_view.version(Some(unit)),
-        _ => {
-            cluster_view.agenda_page_version(unit, &(0..i64::MAX))
-                + &(crate::common::time::now_ms() / 60_000).to_string()
-        }
+        _ => format!("{}{}", cluster_view.agenda_page_version(unit, &(0..i64::MAX)), now_ms() / 60_000),
     };
     let known = counts().get(unit).filter(|(count, seen)| *seen == version(*count)).map(|(count, _)| *count);
     if !req.can_book() || known.is_some() {
         return known.filter(|_| req.can_book()).unwrap_or(0);
     }
-    let Ok(Ok(found)) = tokio::time::timeout(TIMEOUT, Box::pin(list_blocked_bookings(req))).await else { return 0 };
+    let Some(found) = within_timeout(Box::pin(list_blocked_bookings(req))).await else { return 0 };
     counts().insert(unit.clone(), (found.len(), version(found.len())));
     found.len()
 }

@@ -1,16 +1,14 @@
 //! The requests for a patient's copy that name a clinician. The menu shows *Cópias* only while there is one.
 
 use crate::common::time;
+use crate::session::menu::within_timeout;
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, CopyRequestStage};
-use std::time::Duration;
 
 /// Only this many of the newest requests are searched. The list includes other clinicians' only for an officer or a manager.
 const SEARCHED_MAX: u32 = 200;
-/// Timeout for the menu's count, which is not worth a slow page.
-const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the copy requests that this person may export, oldest first.
 pub(crate) async fn list_exportable_copy_requests(req: &StaffRequest) -> Result<Vec<v1::CopyRequest>, Error> {
@@ -40,6 +38,5 @@ pub(crate) async fn count_awaiting_export(req: &StaffRequest) -> Option<usize> {
         return count;
     }
     // A timeout is cached as "no requests", so that a slow node is not asked again for each page.
-    let read = tokio::time::timeout(TIMEOUT, Box::pin(list_exportable_copy_requests(req))).await;
-    count_and_cache(req, &read.ok().and_then(Result::ok).unwrap_or_default())
+    count_and_cache(req, &within_timeout(Box::pin(list_exportable_copy_requests(req))).await.unwrap_or_default())
 }

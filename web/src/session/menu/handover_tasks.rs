@@ -1,15 +1,12 @@
 //! Handovers of backup clients' passwords that await a manager's decision. The menu counts them beside *Proteção*.
 
+use crate::session::menu::within_timeout;
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use std::collections::BTreeMap;
-use std::time::Duration;
-
-/// Timeout for the menu's count, which is not worth a slow page.
-const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the backup clients of all of this person's units, sorted by name.
 pub(crate) async fn list_computers(req: &StaffRequest) -> Result<Vec<v1::Computer>, Error> {
@@ -29,7 +26,7 @@ pub(crate) async fn list_computers(req: &StaffRequest) -> Result<Vec<v1::Compute
 
 /// Whether this person can decide a handover now. Nobody can while the unit is cut off.
 pub(crate) fn can_decide_handover(req: &StaffRequest) -> bool {
-    req.has_role(ClientRole::Manager) && req.works_fully()
+    req.can_decide_as(ClientRole::Manager)
 }
 
 /// Counts the handovers that wait for this person, and refreshes the cache.
@@ -49,6 +46,5 @@ pub(crate) async fn count_awaiting_handovers(req: &StaffRequest) -> usize {
         return count;
     }
     // A timeout is cached as "no handovers", so that a slow node is not asked again for each page.
-    let read = tokio::time::timeout(TIMEOUT, Box::pin(list_computers(req))).await;
-    count_and_cache(req, &read.ok().and_then(Result::ok).unwrap_or_default())
+    count_and_cache(req, &within_timeout(Box::pin(list_computers(req))).await.unwrap_or_default())
 }

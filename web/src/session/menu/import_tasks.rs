@@ -1,14 +1,12 @@
 //! The records that imports have left for the clinicians of a unit. The menu counts them beside *Importar*.
 
+use crate::session::menu::within_timeout;
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
-use plantao_proto::public::v1;
-use std::time::Duration;
+use plantao_proto::public::v1::{self, HeldItem, ListHeldResponse};
 
 const PAGE_ITEMS: u32 = 500;
-/// Timeout for the menu's count, which is not worth a slow page.
-const TIMEOUT: Duration = Duration::from_secs(1);
 /// The menu's count reads this many pages of held items, because other units' items may come first.
 const COUNTED_PAGES: usize = 4;
 
@@ -20,11 +18,7 @@ pub(crate) enum HeldKind {
 }
 
 /// Returns one page of the items that imports have held back.
-pub(crate) async fn read_held_items_page(
-    req: &StaffRequest,
-    kind: HeldKind,
-    token: &[u8],
-) -> Result<v1::ListHeldResponse, Error> {
+pub(crate) async fn read_page(req: &StaffRequest, kind: HeldKind, token: &[u8]) -> Result<ListHeldResponse, Error> {
     let page = Some(v1::Page { size: PAGE_ITEMS, token: token.to_vec().into() });
     let with_record = kind == HeldKind::WithRecord;
     req.client.list_held(v1::ListHeldRequest { read: Some(LOCAL), source: None, with_record, page }).await
@@ -35,11 +29,11 @@ pub(crate) async fn read_held_items(
     req: &StaffRequest,
     kind: HeldKind,
     pages: usize,
-) -> Result<(Vec<v1::HeldItem>, bool), Error> {
+) -> Result<(Vec<HeldItem>, bool), Error> {
     let mut items = Vec::new();
     let mut token = axum::body::Bytes::new();
     for _ in 0..pages {
-        let answer = read_held_items_page(req, kind, &token).await?;
+        let answer = read_page(req, kind, &token).await?;
         items.extend(answer.items);
         token = answer.next_page_token;
         if token.is_empty() {
@@ -57,11 +51,6 @@ pub(crate) async fn count_held_records(req: &StaffRequest) -> usize {
         return count;
     }
     // A timeout is cached as 0, so that a slow node is not asked again for each page.
-    let read = tokio::time::timeout(TIMEOUT, Box::pin(read_held_items(req, HeldKind::WithRecord, COUNTED_PAGES))).await;
-    req.http.app.held_records.insert(req, read.ok().and_then(Result::ok).map_or(0, |(items, _)| items.len()))
-}
-
-/// Clears the cached count after a decision.
-pub(crate) fn clear_cached_count(req: &StaffRequest) {
-    req.http.app.held_records.clear();
+    let read = within_timeout(Box::pin(read_held_items(req, HeldKind::WithRecord, COUNTED_PAGES))).await;
+    req.http.app.held_records.insert(req, read.map_or(0, |(items, _)| items.len()))
 }

@@ -2,6 +2,7 @@
 //!
 //! A legal hold that one person has agreed to lift is not counted, because each read of the holds enters the audit trail.
 
+use crate::session::menu::within_timeout;
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
@@ -14,8 +15,6 @@ use std::time::{Duration, Instant};
 const SEARCHED_MAX: u32 = 100;
 /// The count is cached for this long, because each open page requests it every two seconds.
 const LIFETIME: Duration = Duration::from_secs(5);
-/// Timeout for the menu's count, which is not worth a slow page.
-const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The open privacy matters. All officers and managers share one value, because their rights here cover the whole cluster.
 #[derive(Default)]
@@ -64,10 +63,8 @@ impl OpenPrivacyMatters {
     pub(crate) fn count_for(&self, req: &StaffRequest) -> usize {
         let erasures = self.erasures.iter().filter(|one| erasure_awaits_person(req, one)).count();
         let duties = self.duties().iter().filter(|one| duty_awaits_person(req, one)).count();
-        erasures
-            + duties
-            + usize::from(self.rotation_awaits_person(req))
-            + usize::from(self.erasure_list_awaits_person(req))
+        let others = [self.rotation_awaits_person(req), self.erasure_list_awaits_person(req)];
+        erasures + duties + others.into_iter().filter(|awaits| *awaits).count()
     }
 }
 
@@ -98,15 +95,12 @@ pub(crate) async fn count_privacy_tasks(req: &StaffRequest) -> usize {
         return 0;
     }
     let cache = &req.http.app.privacy;
-    let open = match cache.get_unexpired() {
-        Some(open) => open,
-        None => match tokio::time::timeout(TIMEOUT, Box::pin(OpenPrivacyMatters::read(req))).await {
-            Ok(Ok(open)) => open,
-            // A failure is cached as "nothing open", so that a slow node is not asked again for each page.
-            _ => cache.store(OpenPrivacyMatters::default()),
-        },
-    };
-    open.count_for(req)
+    if let Some(open) = cache.get_unexpired() {
+        return open.count_for(req);
+    }
+    let read = within_timeout(Box::pin(OpenPrivacyMatters::read(req))).await;
+    // A failure is cached as "nothing open", so that a slow node is not asked again for each page.
+    read.unwrap_or_else(|| cache.store(OpenPrivacyMatters::default())).count_for(req)
 }
 
 pub(crate) fn is_open(erasure: &v1::Erasure) -> bool {

@@ -11,22 +11,24 @@ mod write;
 
 pub(super) use write::{OverlapPolicy, add_blocks, remove_blocks};
 
+use super::occupancy;
 use super::occupancy::whole_unit_block_ids;
 use super::odd_day::UnusualDayConfirmation;
-use super::{occupancy, odd_day};
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, refuse_if};
+use crate::pages::agenda::odd_day::{check_day_confirmed, detect_unusual_day};
 use crate::pages::shared::agenda_view::AgendaView;
+use crate::pages::shared::booking_history::format_slot;
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::patient_list::PatientList;
-use crate::pages::shared::{booking_history, words};
+use crate::pages::shared::words;
 use crate::session::receipts::{Receipt, Undo};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::services::LOCAL;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, Appointment, Block};
 use std::collections::BTreeSet;
 
 /// The value of the field `de` for the whole unit.
@@ -41,7 +43,6 @@ const WEEKDAYS: [&str; 7] = ["seg", "ter", "qua", "qui", "sex", "sáb", "dom"];
 #[template(path = "block.html")]
 struct BlockForm<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     directory: Directory,
     existing: Option<ExistingBlock>,
     odd_day: Option<UnusualDayConfirmation>,
@@ -82,51 +83,41 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     let mut unseen = 0;
     if fields.has("id") {
         let (blocks, series) = find_block_series(&req).await?;
-        let reason = blocks[0].reason.clone();
         let summary = describe_blocks(&req, &directory, &blocks);
-        existing = Some(ExistingBlock { reason, summary, days: count_days(&series) });
+        existing = Some(ExistingBlock { reason: blocks[0].reason.clone(), summary, days: count_days(&series) });
     }
     let is_conflict = req.http.problem.as_ref().is_some_and(|problem| problem.status == StatusCode::CONFLICT);
-    let odd_day = find_likely_mistyped_day(&req)
-        .and_then(|day| odd_day::detect_unusual_day(&req, day))
-        .filter(|_| req.http.problem.is_some());
+    let odd_day = find_likely_mistyped_day(&req).and_then(|day| detect_unusual_day(&req, day));
+    let odd_day = odd_day.filter(|_| req.http.problem.is_some());
     let offers_to_keep = is_conflict && odd_day.as_ref().is_none_or(|day| day.is_confirmed) && existing.is_none();
     if offers_to_keep {
         let (seen, count) = overlapping_bookings(&req, &blocks_from_form(&req, &directory)?).await?;
         (conflicting, unseen) = (describe_conflicting_bookings(&req, &seen).await?, count.saturating_sub(seen.len()));
     }
     let back = AgendaView::from_fields(fields, fields.parsed("dia").unwrap_or_else(|_| req.zone.today())).href();
-    req.page(
-        "Agenda",
-        &BlockForm { req: &req, fields, directory, existing, odd_day, conflicting, unseen, offers_to_keep, back },
-    )
+    let page = BlockForm { req: &req, directory, existing, odd_day, conflicting, unseen, offers_to_keep, back };
+    req.page("Agenda", &page)
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
     let change =
         async { if req.http.fields.has("id") { release_blocks(&req).await } else { add_blocks_from_form(&req).await } };
-    match req.run_majority_change(change).await {
-        Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_majority_change(change).await.or_show(req, form).await
 }
 
 async fn add_blocks_from_form(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     periods::first_and_last_day(fields)?;
     if let Some(day) = find_likely_mistyped_day(req) {
-        odd_day::check_day_confirmed(req, day)?;
+        check_day_confirmed(req, day)?;
     }
     let directory = Directory::read(req).await?;
     let blocks = blocks_from_form(req, &directory)?;
     let (_, count) = overlapping_bookings(req, &blocks).await?;
     let bookings = if fields.has("manter") { OverlapPolicy::Keep } else { OverlapPolicy::Refuse };
     if count > 0 && bookings == OverlapPolicy::Refuse {
-        return Err(Problem::new(
-            StatusCode::CONFLICT,
-            &format!("Há {} nesse período", format_booking_count(count)),
-            "Nada foi alterado. Remarque esses pacientes antes, ou bloqueie agora e remarque depois.",
-        ));
+        let fix = "Nada foi alterado. Remarque esses pacientes antes, ou bloqueie agora e remarque depois.";
+        return Err(Problem::conflict(&format!("Há {} nesse período", format_booking_count(count)), fix));
     }
     add_blocks(req, &blocks, bookings).await?;
 
@@ -138,10 +129,9 @@ async fn add_blocks_from_form(req: &StaffRequest) -> Result<String, Problem> {
     let mut receipt =
         Receipt { action: "Bloqueado", detail: describe_blocks(req, &directory, &blocks), ..Receipt::default() };
     if count > 0 {
-        receipt.caveat = format!(
-            "Falta remarcar ou cancelar {} nesse período. Cada unidade vê os seus em Pendências.",
-            format_booking_count(count)
-        );
+        let bookings = format_booking_count(count);
+        receipt.caveat =
+            format!("Falta remarcar ou cancelar {bookings} nesse período. Cada unidade vê os seus em Pendências.");
     }
     view.url_with_receipt(req, Receipt { undo: Some(Undo::RemoveBlocks(blocks)), ..receipt })
 }
@@ -159,13 +149,12 @@ async fn release_blocks(req: &StaffRequest) -> Result<String, Problem> {
 /// Returns the form's first or last day if it is probably a typo.
 fn find_likely_mistyped_day(req: &StaffRequest) -> Option<Date> {
     let (first, last) = periods::first_and_last_day(&req.http.fields).ok()?;
-    [first, last].into_iter().find(|day| {
-        odd_day::detect_unusual_day(req, *day).is_some() || odd_day::check_day_confirmed(req, *day).is_err()
-    })
+    let is_odd = |day| detect_unusual_day(req, day).is_some() || check_day_confirmed(req, day).is_err();
+    [first, last].into_iter().find(|day| is_odd(*day))
 }
 
 /// Returns the blocks that the form asks for, in time order. There is at least one.
-fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<v1::Block>, Problem> {
+fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<Block>, Problem> {
     let fields = &req.http.fields;
     let entries = match fields.get("de") {
         WHOLE_UNIT => directory.rooms.iter().collect(),
@@ -175,28 +164,26 @@ fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<v1:
     if entries.is_empty() {
         return Err(Problem::bad_field("de"));
     }
-    if entries.len() * periods.len() > BLOCKS_MAX {
-        return Err(Problem::invalid("São horários demais de uma vez. Escolha um período mais curto."));
-    }
+    let count = entries.len() * periods.len();
+    refuse_if(count > BLOCKS_MAX, "São horários demais de uma vez. Escolha um período mais curto.")?;
     let mut blocks = Vec::new();
     for (nth, period) in (0..=u8::MAX).zip(periods) {
         let id = fields.nth_new_id(nth)?;
         let reason = fields.get("motivo").to_owned();
-        let block = v1::Block { id, resource: None, start_ms: period.start, end_ms: period.end, reason };
-        blocks
-            .extend(entries.iter().map(|entry| v1::Block { resource: Some(entry.resource.clone()), ..block.clone() }));
+        let block = Block { id, resource: None, start_ms: period.start, end_ms: period.end, reason };
+        blocks.extend(entries.iter().map(|entry| Block { resource: Some(entry.resource.clone()), ..block.clone() }));
     }
     Ok(blocks)
 }
 
 /// Returns the blocks with the id in the URL, of which there is at least one, and all blocks of their series.
-async fn find_block_series(req: &StaffRequest) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
+async fn find_block_series(req: &StaffRequest) -> Result<(Vec<Block>, Vec<Block>), Problem> {
     let id = req.http.fields.id("id")?;
     let day = req.zone.days_range_ms(req.http.fields.parsed("dia")?, 1)?;
     // The address may name any day of the week in which the block was shown.
     let reach_ms = (periods::DAYS_MAX as i64 + 7) * 86_400_000;
     let mut series = occupancy::list_blocks(req, day.start - reach_ms..day.end + reach_ms).await?;
-    let blocks: Vec<v1::Block> = series.iter().filter(|block| block.id == id).cloned().collect();
+    let blocks: Vec<Block> = series.iter().filter(|block| block.id == id).cloned().collect();
     let reason = &blocks.first().ok_or_else(Problem::not_found)?.reason;
     series.retain(|block| block.id.starts_with(&id[..id.len() - 1]) && block.reason == *reason);
     series.sort_by_key(|block| block.start_ms);
@@ -204,14 +191,10 @@ async fn find_block_series(req: &StaffRequest) -> Result<(Vec<v1::Block>, Vec<v1
 }
 
 /// Returns the bookings that overlap `blocks` in this person's units, and the number of overlapping bookings in all units.
-async fn overlapping_bookings(
-    req: &StaffRequest,
-    blocks: &[v1::Block],
-) -> Result<(Vec<v1::Appointment>, usize), Problem> {
-    let request = |unit: &v1::SessionUnit| v1::ListBlockedBookingsRequest {
-        read: Some(LOCAL),
-        unit_id: unit.id.clone(),
-        blocks: blocks.to_vec(),
+async fn overlapping_bookings(req: &StaffRequest, blocks: &[Block]) -> Result<(Vec<Appointment>, usize), Problem> {
+    let request = |unit: &v1::SessionUnit| {
+        let unit_id = unit.id.clone();
+        v1::ListBlockedBookingsRequest { read: Some(LOCAL), unit_id, blocks: blocks.to_vec() }
     };
     let here = req.client.list_blocked_bookings(request(&req.unit)).await?;
     let count = here.appointments.len() + here.elsewhere as usize;
@@ -226,14 +209,13 @@ async fn overlapping_bookings(
 
 pub(super) async fn describe_conflicting_bookings(
     req: &StaffRequest,
-    bookings: &[v1::Appointment],
+    bookings: &[Appointment],
 ) -> Result<Vec<ConflictingBooking>, Problem> {
     if bookings.is_empty() {
         return Ok(Vec::new());
     }
-    let mut directory = Directory::read(req).await?;
-    let slots: Vec<&v1::Slot> = bookings.iter().filter_map(|booking| booking.slot.as_ref()).collect();
-    directory.add_guests_and_retired(req, &slots).await?;
+    let slots = bookings.iter().filter_map(|booking| booking.slot.as_ref());
+    let directory = Directory::read_with_slots(req, slots.collect()).await?;
     let shown = &bookings[..bookings.len().min(NAMES_MAX)];
     let patient_ids = shown.iter().map(|booking| booking.patient_id.clone()).collect();
     let patients = PatientList::read(req, patient_ids).await?;
@@ -241,13 +223,13 @@ pub(super) async fn describe_conflicting_bookings(
         id: id_text(&booking.id),
         patient: patients.name(&booking.patient_id),
         phones: patients.get(&booking.patient_id).map(|one| words::format_phones(&one.who.phones)).unwrap_or_default(),
-        place: booking_history::format_slot(req, &directory, &booking.slot.clone().unwrap_or_default()),
+        place: format_slot(req, &directory, &booking.slot.clone().unwrap_or_default()),
     });
     Ok(named.collect())
 }
 
 /// "Camila Duarte, 12:00–13:00 em 5 dias, de 21/12/2026 a 25/12/2026"
-fn describe_blocks(req: &StaffRequest, directory: &Directory, blocks: &[v1::Block]) -> String {
+fn describe_blocks(req: &StaffRequest, directory: &Directory, blocks: &[Block]) -> String {
     let (Some(first), Some(last)) = (blocks.first(), blocks.last()) else { return String::new() };
     let whose = if whole_unit_block_ids(blocks, directory).contains(&first.id) {
         "Toda a unidade"
@@ -272,7 +254,7 @@ fn describe_blocks(req: &StaffRequest, directory: &Directory, blocks: &[v1::Bloc
     format!("{whose}, {time}")
 }
 
-fn count_days(blocks: &[v1::Block]) -> usize {
+fn count_days(blocks: &[Block]) -> usize {
     blocks.iter().map(|block| &block.id).collect::<BTreeSet<_>>().len()
 }
 
@@ -283,7 +265,7 @@ fn format_booking_count(count: usize) -> String {
 impl BlockForm<'_> {
     /// Returns each weekday's form value, its name, and whether it is ticked.
     fn weekdays(&self) -> Vec<(usize, &'static str, bool)> {
-        let is_ticked = |nth: usize| self.fields.get_all("semana").any(|chosen| chosen.parse() == Ok(nth));
+        let is_ticked = |nth: usize| self.req.http.fields.get_all("semana").any(|chosen| chosen.parse() == Ok(nth));
         WEEKDAYS.into_iter().enumerate().map(|(nth, name)| (nth, name, is_ticked(nth))).collect()
     }
 
@@ -294,6 +276,6 @@ impl BlockForm<'_> {
             ("inteiro", "O dia inteiro"),
             ("continuo", "Sem parar, do início no primeiro dia ao término no último"),
         ];
-        modes.map(|(value, caption)| (value, caption, self.fields.get("modo") == value))
+        modes.map(|(value, caption)| (value, caption, self.req.http.fields.get("modo") == value))
     }
 }

@@ -1,7 +1,7 @@
 //! Computes the time periods that the form for a block asks for.
 
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{Problem, refuse_if};
 use crate::common::time::Zone;
 use jiff::Span;
 use jiff::civil::Date;
@@ -13,10 +13,8 @@ pub(super) const DAYS_MAX: usize = 184;
 /// Returns the form's first and last day.
 pub(super) fn first_and_last_day(fields: &FormFields) -> Result<(Date, Date), Problem> {
     let first = fields.parsed("dia")?;
-    let last = if fields.has("ultimo") { fields.parsed("ultimo")? } else { first };
-    if last < first {
-        return Err(Problem::invalid("O último dia vem antes do primeiro."));
-    }
+    let last = fields.optional("ultimo")?.unwrap_or(first);
+    refuse_if(last < first, "O último dia vem antes do primeiro.")?;
     Ok((first, last))
 }
 
@@ -42,15 +40,10 @@ pub(super) fn periods_from_form(fields: &FormFields, zone: &Zone) -> Result<Vec<
 fn chosen_days(fields: &FormFields, first: Date, last: Date) -> Result<Vec<Date>, Problem> {
     let mut days: Vec<Date> =
         first.series(Span::new().days(1)).take_while(|day| *day <= last).take(DAYS_MAX + 1).collect();
-    if days.len() > DAYS_MAX {
-        return Err(Problem::invalid("Um bloqueio diário cobre até seis meses de cada vez."));
-    }
-    days.retain(|day| {
-        fields.get_all("semana").any(|chosen| chosen.parse() == Ok(day.weekday().to_monday_zero_offset()))
-    });
-    if days.is_empty() {
-        return Err(Problem::invalid("Nenhum dos dias da semana marcados cai nesse período."));
-    }
+    refuse_if(days.len() > DAYS_MAX, "Um bloqueio diário cobre até seis meses de cada vez.")?;
+    let weekdays: Vec<i8> = fields.get_all("semana").filter_map(|chosen| chosen.parse().ok()).collect();
+    days.retain(|day| weekdays.contains(&day.weekday().to_monday_zero_offset()));
+    refuse_if(days.is_empty(), "Nenhum dos dias da semana marcados cai nesse período.")?;
     Ok(days)
 }
 

@@ -3,27 +3,22 @@
 use crate::common::problem::Problem;
 use crate::pages::agenda::occupancy;
 use crate::session::staff_request::StaffRequest;
-use axum::http::StatusCode;
 use futures_util::future::join_all;
 use plantao_client::Error;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, Block};
 use std::ops::Range;
 
 const WRITES_AT_ONCE: usize = 16;
 
 /// How to treat existing bookings that overlap a new block.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::pages) enum OverlapPolicy {
+pub(crate) enum OverlapPolicy {
     Refuse,
     Keep,
 }
 
 /// Adds the blocks. After a refusal, removes the blocks that were already added.
-pub(in crate::pages) async fn add_blocks(
-    req: &StaffRequest,
-    blocks: &[v1::Block],
-    bookings: OverlapPolicy,
-) -> Result<(), Problem> {
+pub(crate) async fn add_blocks(req: &StaffRequest, blocks: &[Block], bookings: OverlapPolicy) -> Result<(), Problem> {
     let request = v1::BlockTimeRequest { keep_bookings: bookings == OverlapPolicy::Keep, ..Default::default() };
     let (added, failure) = write_blocks(req, blocks, &request).await;
     let Some((error, during)) = failure else { return Ok(()) };
@@ -33,7 +28,7 @@ pub(in crate::pages) async fn add_blocks(
     Err(occupancy::explain_booking_error(req, error, during).await)
 }
 
-pub(in crate::pages) async fn remove_blocks(req: &StaffRequest, blocks: &[v1::Block]) -> Result<(), Problem> {
+pub(crate) async fn remove_blocks(req: &StaffRequest, blocks: &[Block]) -> Result<(), Problem> {
     match write_blocks(req, blocks, &v1::BlockTimeRequest { remove: true, ..Default::default() }).await {
         (_, None) => Ok(()),
         (removed, Some((error, _))) if removed.is_empty() => Err(error.into()),
@@ -44,17 +39,14 @@ pub(in crate::pages) async fn remove_blocks(req: &StaffRequest, blocks: &[v1::Bl
 /// Stops at the first failure. Returns the blocks that were written, and that failure with its block's time.
 async fn write_blocks(
     req: &StaffRequest,
-    blocks: &[v1::Block],
+    blocks: &[Block],
     request: &v1::BlockTimeRequest,
-) -> (Vec<v1::Block>, Option<(Error, Range<i64>)>) {
+) -> (Vec<Block>, Option<(Error, Range<i64>)>) {
     let mut written = Vec::new();
     let mut failure = None;
     for some in blocks.chunks(WRITES_AT_ONCE) {
-        let mut writes = Vec::new();
-        for block in some {
-            writes.push(req.client.block_time(v1::BlockTimeRequest { block: Some(block.clone()), ..request.clone() }));
-        }
-        let answers = join_all(writes).await;
+        let write = |block: &Block| v1::BlockTimeRequest { block: Some(block.clone()), ..request.clone() };
+        let answers = join_all(Vec::from_iter(some.iter().map(|block| req.client.block_time(write(block))))).await;
         for (block, answer) in some.iter().zip(answers) {
             match answer {
                 Ok(_) => written.push(block.clone()),
@@ -73,9 +65,5 @@ async fn write_blocks(
 }
 
 fn partly_applied_problem() -> Problem {
-    Problem::new(
-        StatusCode::SERVICE_UNAVAILABLE,
-        "Só uma parte dos horários foi alterada.",
-        "Confira a agenda e tente de novo.",
-    )
+    Problem::retry_later("Só uma parte dos horários foi alterada.", "Confira a agenda e tente de novo.")
 }

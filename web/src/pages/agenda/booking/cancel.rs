@@ -3,14 +3,16 @@
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::agenda_view::AgendaView;
+use crate::pages::shared::booking_history::set_booking_state;
 use crate::pages::shared::patient_bookings::{BookingListLimits, BookingRow, PatientBookings, list_bookings_in_unit};
+use crate::pages::shared::patients::read_patient;
 use crate::pages::shared::units::UnitDirectory;
-use crate::pages::shared::{booking_history, patients, words};
+use crate::pages::shared::{patients, words};
 use crate::session::receipts::{Receipt, Undo, UndoStep};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
-use axum::http::StatusCode;
-use plantao_proto::public::v1::{self, AppointmentState};
+use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled};
+use plantao_proto::public::v1::{self};
 
 /// Enough for two weekly series of a year each.
 const SHOWN_MAX: usize = 104;
@@ -19,7 +21,6 @@ const SHOWN_MAX: usize = 104;
 #[template(path = "cancel.html")]
 struct CancelPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     patient: patients::PatientView,
     rows: Vec<BookingRow>,
     /// The number of unlisted bookings, which are in other units or too far ahead.
@@ -30,9 +31,9 @@ impl CancelPage<'_> {
     /// The booking that led here starts ticked, as do later bookings with the same professional, service and weekday.
     fn is_ticked(&self, row: &BookingRow) -> bool {
         if self.req.http.problem.is_some() {
-            return is_chosen(self.fields, &row.booking);
+            return is_chosen(&self.req.http.fields, &row.booking);
         }
-        let first = self.rows.iter().find(|one| id_text(&one.booking.id) == self.fields.get("agendamento"));
+        let first = self.rows.iter().find(|one| id_text(&one.booking.id) == self.req.http.fields.get("agendamento"));
         let weekday = |row: &BookingRow| self.req.zone.day(row.slot.start_ms).weekday();
         first.is_some_and(|first| {
             (&first.slot.practitioner_id, &first.service, weekday(first))
@@ -52,76 +53,50 @@ fn is_chosen(fields: &FormFields, booking: &v1::Appointment) -> bool {
     fields.get_all("horario").any(|chosen| chosen == own)
 }
 
-pub(in crate::pages) async fn form(req: StaffRequest) -> PageResult {
-    let patient = patients::read_patient(&req, req.http.fields.id("paciente")?).await?;
+pub(crate) async fn form(req: StaffRequest) -> PageResult {
+    let patient = read_patient(&req, req.http.fields.id("paciente")?).await?;
     let wanted = BookingListLimits { coming: SHOWN_MAX, past: 0, has_cancelled: false };
     let PatientBookings { coming: mut rows, more_coming, .. } =
         PatientBookings::read(&req, &UnitDirectory::read(&req).await?, &patient.stored.id, wanted).await?;
-    rows.retain(|row| row.booking.state() == AppointmentState::Booked);
+    rows.retain(|row| row.booking.state() == Booked);
     let left_out = more_coming + rows.extract_if(.., |row| row.slot.unit_id != req.unit.id).count();
-    req.page("Agenda", &CancelPage { req: &req, fields: &req.http.fields, patient, rows, left_out })
+    req.page("Agenda", &CancelPage { req: &req, patient, rows, left_out })
 }
 
-pub(in crate::pages) async fn save(req: StaffRequest) -> PageResult {
+pub(crate) async fn save(req: StaffRequest) -> PageResult {
     // A booking's page opens this form with a POST, which keeps the reason out of the URL.
     if req.http.fields.has("abrir") {
         return form(req).await;
     }
-    match req.run_change(cancel_chosen_bookings(&req)).await {
-        Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_change(cancel_chosen_bookings(&req)).await.or_show(req, form).await
 }
 
 /// Cancels the chosen bookings. A resubmitted form skips the bookings that are already cancelled.
 async fn cancel_chosen_bookings(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let mut chosen = list_bookings_in_unit(req, &req.unit, &fields.id("paciente")?).await?;
-    chosen.retain(|one| {
-        is_chosen(fields, one) && matches!(one.state(), AppointmentState::Booked | AppointmentState::Cancelled)
-    });
+    chosen.retain(|one| is_chosen(fields, one) && matches!(one.state(), Booked | Cancelled));
     if chosen.len() != fields.get_all("horario").count() {
-        return Err(Problem::new(
-            StatusCode::CONFLICT,
-            "Um colega mudou um destes horários",
-            "Nada foi cancelado. Confira a lista e envie de novo.",
-        ));
+        let fix = "Nada foi cancelado. Confira a lista e envie de novo.";
+        return Err(Problem::conflict("Um colega mudou um destes horários", fix));
     }
     let first = chosen.first().ok_or_else(|| Problem::invalid("Marque os horários que você quer cancelar."))?;
     let mut steps = Vec::new();
-    for booking in chosen.iter().filter(|one| one.state() == AppointmentState::Booked) {
-        let request = v1::ChangeAppointmentStateRequest {
-            header: None,
-            appointment_id: booking.id.clone(),
-            seen_version: booking.version,
-            state: AppointmentState::Cancelled.into(),
-            reason: fields.get("motivo").to_owned(),
-        };
-        match req.client.change_appointment_state(request).await {
-            Ok(written) => steps.push(UndoStep {
-                booking: booking.id.clone(),
-                seen_version: req.track_write(written).version,
-                target_version: booking.version,
-            }),
+    for booking in chosen.iter().filter(|one| one.state() == Booked) {
+        match set_booking_state(req, booking.id.clone(), booking.version, Cancelled, fields.get("motivo")).await {
+            Ok(seen_version) => {
+                steps.push(UndoStep { booking: booking.id.clone(), seen_version, target_version: booking.version })
+            }
             Err(error) if steps.is_empty() => return Err(error.into()),
             Err(_) => {
                 let what = format!("O cancelamento parou no meio. Horários já cancelados: {}", steps.len());
-                return Err(Problem::new(
-                    StatusCode::SERVICE_UNAVAILABLE,
-                    &what,
-                    "Confira os que restam abaixo e envie de novo.",
-                ));
+                return Err(Problem::retry_later(&what, "Confira os que restam abaixo e envie de novo."));
             }
         }
     }
     let slot = first.slot.clone().unwrap_or_default();
-    let more = if chosen.len() > 1 { format!(", e mais {} depois", chosen.len() - 1) } else { String::new() };
-    let receipt = Receipt {
-        action: "Cancelado",
-        booking: first.id.clone(),
-        detail: booking_history::format_slot_time(req, &slot) + &more,
-        undo: (!steps.is_empty()).then_some(Undo::Bookings(steps)),
-        ..Receipt::default()
-    };
+    let mut receipt = Receipt::of_booking(req, "Cancelado", first.id.clone(), &slot);
+    receipt.detail.extend((chosen.len() > 1).then(|| format!(", e mais {} depois", chosen.len() - 1)));
+    receipt.undo = (!steps.is_empty()).then_some(Undo::Bookings(steps));
     AgendaView::from_fields(fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
 }

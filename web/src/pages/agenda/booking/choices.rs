@@ -1,39 +1,37 @@
 //! The choices that a booking's form offers beyond the unit's directory: guest professionals, a room, and free times.
 
-use super::vacancy::{DayVacancies, VacancySearchSubject, is_free, nearest_start_times};
+use super::vacancy::{DayVacancies, VacancySubject, is_free, nearest_start_times};
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::pages::agenda::occupancy;
-use crate::pages::shared::booking_history;
-use crate::pages::shared::directory::{Directory, DirectoryEntry};
+use crate::pages::shared::booking_history::join_parts;
+use crate::pages::shared::directory::{Directory, DirectoryEntry, entry, list_professionals};
 use crate::pages::shared::units::UnitDirectory;
 use crate::session::staff_request::StaffRequest;
-use futures_util::TryStreamExt as _;
 use jiff::civil::{Date, Time};
-use plantao_client::services::LOCAL;
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::public::v1;
 
 const NEAREST_MAX: usize = 3;
 
 #[derive(Default)]
-pub(in crate::pages) struct BookingChoices {
+pub(crate) struct BookingChoices {
     /// The professionals of other units, each with that unit's name.
-    pub(in crate::pages) guests: Vec<DirectoryEntry>,
+    pub(crate) guests: Vec<DirectoryEntry>,
     /// "Eduardo Rocha, terça, 22 de dezembro"; empty until a professional is chosen.
-    pub(in crate::pages) free_of: String,
-    pub(in crate::pages) free: Vec<String>,
+    pub(crate) free_of: String,
+    pub(crate) free: Vec<String>,
     /// After a conflict: the id and the name of each other room that is free at the typed time.
-    pub(in crate::pages) other_rooms: Vec<(String, String)>,
+    pub(crate) other_rooms: Vec<(String, String)>,
 }
 
 impl BookingChoices {
     /// Computes the choices, and prefills the fields `profissional` and `sala`. Never picks one of several professionals.
-    pub(in crate::pages) async fn load_and_prefill(
+    pub(crate) async fn load_and_prefill(
         req: &mut StaffRequest,
         directory: &Directory,
         day: Date,
-        subject: &VacancySearchSubject,
+        subject: &VacancySubject,
     ) -> Result<Self, Problem> {
         let mut choices = Self { guests: guest_practitioners(req).await?, ..Self::default() };
         if let [only] = directory.professionals.as_slice()
@@ -45,9 +43,8 @@ impl BookingChoices {
         let mut everybody = directory.professionals.iter().chain(&choices.guests);
         let professional = everybody.find(|one| one.has_id(fields.get("profissional")));
         // An invalid year must not fail the page, or the person would lose the form.
-        let (Some(professional), Ok(start_ms)) =
-            (professional, req.zone.to_instant_ms(day, fields.parsed("hora").unwrap_or(Time::MIN)))
-        else {
+        let start_ms = req.zone.to_instant_ms(day, fields.parsed("hora").unwrap_or(Time::MIN));
+        let (Some(professional), Ok(start_ms)) = (professional, start_ms) else {
             return Ok(choices);
         };
         let room = directory.rooms.iter().find(|room| room.has_id(fields.get("sala")));
@@ -65,20 +62,16 @@ impl BookingChoices {
             wanted.room_id.clear();
             req.http.fields.replace("sala", "");
         }
-        choices.free_of = booking_history::join_parts(&[
-            &format!("{}, {}", professional.name, req.zone.long_date(day)),
-            room.filter(|_| !wanted.room_id.is_empty()).map_or("", |room| &room.name),
-        ]);
+        let room_name = room.filter(|_| !wanted.room_id.is_empty()).map_or("", |room| &room.name);
+        choices.free_of = join_parts(&[&format!("{}, {}", professional.name, req.zone.long_date(day)), room_name]);
         let starts_ms = vacancy.starts_ms(&wanted.room_id);
         let clocks = |starts_ms: Vec<i64>| Vec::from_iter(starts_ms.into_iter().map(|ms| req.zone.clock_time(ms)));
         if let Some(problem) = req.http.problem.as_mut().filter(|problem| problem.fix == occupancy::OTHER_TIME) {
             let others = vacancy.rooms.iter().filter(|room| is_taken && is_free(room));
             choices.other_rooms =
                 others.map(|room| (id_text(&room.room_id), directory.name(&room.room_id).to_owned())).collect();
-            problem.fix = conflict_advice(
-                &choices.other_rooms,
-                &clocks(nearest_start_times(starts_ms.clone(), start_ms, NEAREST_MAX)),
-            );
+            let nearest = clocks(nearest_start_times(starts_ms.clone(), start_ms, NEAREST_MAX));
+            problem.fix = conflict_advice(&choices.other_rooms, &nearest);
         }
         choices.free = clocks(starts_ms);
         Ok(choices)
@@ -95,18 +88,12 @@ fn conflict_advice(rooms: &[(String, String)], times: &[String]) -> String {
 
 async fn guest_practitioners(req: &StaffRequest) -> Result<Vec<DirectoryEntry>, Problem> {
     let places = UnitDirectory::read(req).await?;
-    let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
-    let all: Vec<v1::Practitioner> = req.client.practitioners(request).try_collect().await?;
+    let all = list_professionals(req).await?;
     let mut guests = Vec::new();
     for one in all.into_iter().filter(|one| one.unit_id != req.unit.id && one.retired_ms == 0) {
-        let id = id_text(&one.id);
         let name = format!("{} ({})", one.name, places.name(&one.unit_id));
-        guests.push(DirectoryEntry {
-            id,
-            name,
-            resource: v1::Resource { kind: v1::ResourceKind::Practitioner.into(), id: one.id },
-        });
+        guests.push(entry(v1::ResourceKind::Practitioner, one.id, name));
     }
-    guests.sort_by_cached_key(|entry| fold_case_and_accents(&entry.name));
+    guests.sort_by_cached_key(|guest| fold_case_and_accents(&guest.name));
     Ok(guests)
 }

@@ -8,17 +8,19 @@ pub(super) mod write;
 
 use super::odd_day::{self, UnusualDayConfirmation};
 use super::silent_units::{self, SilentUnitWarning};
-use crate::common::fields::{FormFields, id_text};
+use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::shared::agenda_view::AgendaView;
-use crate::pages::shared::booking_history::{BookingHistory, VersionRow};
+use crate::pages::shared::booking_history::{BookingHistory, VersionRow, format_slot_time, join_parts, read_booking};
 use crate::pages::shared::directory::Directory;
+use crate::pages::shared::patients::read_patient;
+use crate::pages::shared::separation::check_patients_still_merged;
 use crate::pages::shared::{booking_history, patient_bookings, patients, words};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
-use axum::http::{Method, StatusCode};
+use axum::http::Method;
 use axum::response::IntoResponse as _;
 use choices::BookingChoices;
 use jiff::civil::Date;
@@ -29,7 +31,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
 use plantao_text::code;
 use series::BookingSeries;
-use vacancy::VacancySearchSubject;
+use vacancy::VacancySubject;
 
 /// The fields that describe a booking. They are dropped after a colleague's change, so that stale values are not resubmitted.
 const BOOKING_FIELDS: [&str; 7] = ["dia", "hora", "minutos", "profissional", "sala", "encaixe", "livre"];
@@ -38,7 +40,6 @@ const BOOKING_FIELDS: [&str; 7] = ["dia", "hora", "minutos", "profissional", "sa
 #[template(path = "booking.html")]
 struct BookingPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     directory: Directory,
     choices: BookingChoices,
     patient: patients::PatientView,
@@ -84,11 +85,10 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
     let mut directory = Directory::read(&req).await?;
     let patient_id =
         history.as_ref().map_or_else(|| req.http.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
-    let subject =
-        VacancySearchSubject { patient: patient_id, ignored_booking: req.http.fields.id("id").unwrap_or_default() };
+    let subject = VacancySubject { patient: patient_id, ignored_booking: req.http.fields.id("id").unwrap_or_default() };
     let choices = BookingChoices::load_and_prefill(&mut req, &directory, day, &subject).await?;
     let silent = SilentUnitWarning::for_form(&req).await;
-    let patient = patients::read_patient(&req, subject.patient).await?;
+    let patient = read_patient(&req, subject.patient).await?;
     // The browser's Back button returns here after the booking, so a patient who has a booking no longer counts as new.
     let is_new_patient = follows_registration
         && patient_bookings::list_bookings_in_unit(&req, &req.unit, &patient.stored.id).await?.is_empty();
@@ -98,29 +98,19 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
     let mut booking = None;
     if let Some(history) = &history {
         // The form offers only what can be booked, but the history names whoever it was.
-        let mut names = Directory::read(&req).await?;
-        names.add_guests_and_retired(&req, &history.slots()).await?;
+        let names = Directory::read_with_slots(&req, history.slots()).await?;
         booking = Some(BookingView::new(history, &req, &names));
     }
     directory.professionals.sort_by_key(|entry| entry.resource.id != req.person.practitioner_id);
-    let page = BookingPage {
-        req: &req,
-        fields: &req.http.fields,
-        directory,
-        choices,
-        patient,
-        booking,
-        series,
-        odd_day: odd_day::detect_unusual_day(&req, day).filter(|_| is_sent && own_day != Some(day)),
-        silent,
-        is_new_patient,
-        back: AgendaView::from_fields(&req.http.fields, own_day.unwrap_or(day)).href(),
-    };
+    let odd_day = odd_day::detect_unusual_day(&req, day).filter(|_| is_sent && own_day != Some(day));
+    let back = AgendaView::from_fields(&req.http.fields, own_day.unwrap_or(day)).href();
+    let page =
+        BookingPage { req: &req, directory, choices, patient, booking, series, odd_day, silent, is_new_patient, back };
     req.page("Agenda", &page)
 }
 
 pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
-    if let Err(problem) = Box::pin(crate::pages::shared::separation::check_patients_still_merged(&req)).await {
+    if let Err(problem) = Box::pin(check_patients_still_merged(&req)).await {
         return form(req.with_problem(problem)).await;
     }
     // The buttons for free times only redisplay the form, and so does a warning about a silent unit.
@@ -145,21 +135,19 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
             let fix = "Para mudá-lo, abra o cartão dele na agenda. Agendar de novo reserva um segundo horário.";
             form(req.with_problem(Problem::new(problem.status, what, fix))).await
         }
-        Err(problem) => form(req.with_problem(problem)).await,
-        outcome => outcome,
+        outcome => outcome.or_show(req, form).await,
     }
 }
 
 /// Returns the booking's unit, if that is another of this person's units.
 async fn find_owning_unit(req: &StaffRequest, id: &Bytes) -> Option<String> {
-    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
-    let mut answer = req.client.get_appointment(request.clone()).await;
+    let mut answer = read_booking(&req.client, id.clone()).await;
     for unit in &req.units {
         if matches!(answer, Err(Error::Denied(_))) && unit.id != req.unit.id {
-            answer = req.client_in_unit(unit).ok()?.get_appointment(request.clone()).await;
+            answer = read_booking(&req.client_in_unit(unit).ok()?, id.clone()).await;
         }
     }
-    let own = answer.ok()?.appointment?.slot?.unit_id;
+    let own = answer.ok()??.slot?.unit_id;
     req.units.iter().find(|unit| unit.id == own && own != req.unit.id).map(|unit| unit.slug.clone())
 }
 
@@ -178,7 +166,7 @@ fn prefill_from_booking(history: &BookingHistory, req: &mut StaffRequest) {
         // Do not replace an error with an unknown outcome: the new version may be this person's own write.
         if req.http.problem.as_ref().is_none_or(|problem| problem.status.is_client_error()) {
             let code = req.http.problem.as_ref().and_then(|problem| problem.code);
-            req.http.problem = Some(Problem { code, ..Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix) });
+            req.http.problem = Some(Problem { code, ..Problem::refused(&what, fix) });
         }
     }
     fields.set_if_empty("profissional", id_text(&slot.practitioner_id));
@@ -193,10 +181,7 @@ fn prefill_defaults(req: &mut StaffRequest) -> Result<(), Problem> {
     let fields = &mut req.http.fields;
     // "Dados salvos" would read as if the booking were made.
     fields.remove("salvo");
-    if fields.has("livre") {
-        let time = fields.get("livre").to_owned();
-        fields.replace("hora", time);
-    }
+    fields.adopt_clicked_free_time();
     fields.set_if_empty("dia", req.zone.today());
     fields.set_if_empty("minutos", 30);
     fields.set_if_empty("cada", 1);
@@ -209,12 +194,8 @@ impl BookingView {
         let (patient, professional) = (id_text(&history.patient_id), id_text(&slot.practitioner_id));
         Self {
             now: history.now.clone(),
-            time: booking_history::format_slot_time(req, &slot),
-            place: booking_history::join_parts(&[
-                names.name(&slot.practitioner_id),
-                names.name(&slot.room_id),
-                &req.unit.name,
-            ]),
+            time: format_slot_time(req, &slot),
+            place: join_parts(&[names.name(&slot.practitioner_id), names.name(&slot.room_id), &req.unit.name]),
             waiting: history.arrived_ms().map(time::format_age),
             is_ahead: req.zone.day(slot.start_ms) > req.zone.today(),
             return_visit: format!("/agendamento?paciente={patient}&profissional={professional}"),
@@ -258,7 +239,7 @@ impl BookingPage<'_> {
 
     /// Returns a field's HTML attributes. The first field that still needs input gets the focus.
     fn attributes(&self, name: &str, attributes: &str) -> String {
-        let first = if self.fields.has("hora") { "servico" } else { "hora" };
+        let first = if self.req.http.fields.has("hora") { "servico" } else { "hora" };
         let has_focus =
             name == first && self.booking.is_none() && self.series.is_none() && self.req.http.problem.is_none();
         format!("{attributes}{}", if has_focus { " autofocus" } else { "" })

@@ -3,7 +3,7 @@
 //! The ids of a series follow from the form's id, so a form that is sent again creates nothing twice. The form carries
 //! a digest of its preview, and the web app books only if it finds the same dates and rooms again.
 
-use super::vacancy::{DayVacancies, VacancySearchSubject, is_free, slot_from_form};
+use super::vacancy::{DayVacancies, VacancySubject, is_free, slot_from_form};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day};
 use crate::pages::shared::directory::Directory;
@@ -25,6 +25,7 @@ pub(super) struct BookingSeries {
     pub(super) digest: String,
 }
 
+#[derive(Default)]
 pub(super) struct SeriesSession {
     pub(super) id: Bytes,
     pub(super) day: Date,
@@ -52,21 +53,11 @@ impl BookingSeries {
         for (nth, day) in (0..=u8::MAX).zip(days.iter().copied()) {
             let id = fields.nth_new_id(nth)?;
             let slot = slot_from_form(req, day)?;
-            let (room, conflict, substitutes) = Default::default();
-            let mut session = SeriesSession {
-                id,
-                day,
-                slot,
-                room,
-                conflict,
-                substitutes,
-                has_other_room: false,
-                is_skipped: false,
-                exists: false,
-                is_encaixe: nth == 0 && fields.has("encaixe"),
-            };
+            let is_encaixe = nth == 0 && fields.has("encaixe");
+            let mut session = SeriesSession { id, day, slot, is_encaixe, ..SeriesSession::default() };
             if days.len() > 1 || !fields.has("sala") {
-                session.assign_room(req, &directory, nth, days.len() > 1).await?;
+                session.assign_room(req, nth, days.len() > 1).await?;
+                directory.name(&session.slot.room_id).clone_into(&mut session.room);
             }
             preview_text += &format!(" {day} {}", if session.conflict.is_empty() { &session.room } else { "" });
             sessions.push(session);
@@ -94,16 +85,9 @@ impl SeriesSession {
     }
 
     /// Finds the room, and for a series the conflict and its substitutes.
-    async fn assign_room(
-        &mut self,
-        req: &StaffRequest,
-        directory: &Directory,
-        nth: u8,
-        is_series: bool,
-    ) -> Result<(), Problem> {
-        let fields = &req.http.fields;
+    async fn assign_room(&mut self, req: &StaffRequest, nth: u8, is_series: bool) -> Result<(), Problem> {
         let chosen = self.slot.room_id.clone();
-        let subject = VacancySearchSubject { patient: fields.id("paciente")?, ignored_booking: self.id.clone() };
+        let subject = VacancySubject { patient: req.http.fields.id("paciente")?, ignored_booking: self.id.clone() };
         let mut vacancy = DayVacancies::fetch(req, &self.slot, &subject).await?;
         let best = vacancy.choose_room(&chosen)?;
         if is_series && !is_free(best) {
@@ -111,7 +95,7 @@ impl SeriesSession {
             self.conflict = occupancy::describe_conflict(req, best.busy(), best.holder_id.clone(), during).await;
             self.substitutes = vacancy.starts_ms(&Bytes::new()).into_iter().map(|ms| req.zone.clock_time(ms)).collect();
             self.is_skipped = !self.is_encaixe;
-            if let Some(time) = fields.find(&self.substitute_field()).and_then(|time| time.parse().ok()) {
+            if let Some(time) = req.http.fields.find(&self.substitute_field()).and_then(|time| time.parse().ok()) {
                 let start_ms = req.zone.to_instant_ms(self.day, time)?;
                 (self.slot.start_ms, self.slot.end_ms) = (start_ms, start_ms + self.slot.end_ms - self.slot.start_ms);
                 (vacancy, self.is_skipped) = (DayVacancies::fetch(req, &self.slot, &subject).await?, false);
@@ -126,7 +110,6 @@ impl SeriesSession {
             None => {}
         }
         self.has_other_room = !chosen.is_empty() && chosen != self.slot.room_id;
-        directory.name(&self.slot.room_id).clone_into(&mut self.room);
         Ok(())
     }
 }

@@ -6,30 +6,26 @@ use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
 use jiff::civil::Date;
 use plantao_client::services::LOCAL;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, Slot};
 use std::collections::BTreeSet;
 
 /// The patient and the booking for which a free time is sought.
-pub(in crate::pages) struct VacancySearchSubject {
-    pub(in crate::pages) patient: Bytes,
+pub(crate) struct VacancySubject {
+    pub(crate) patient: Bytes,
     /// The booking that is being moved or resubmitted, and must not conflict with itself. Empty for none.
-    pub(in crate::pages) ignored_booking: Bytes,
+    pub(crate) ignored_booking: Bytes,
 }
 
-pub(in crate::pages) struct DayVacancies {
+pub(crate) struct DayVacancies {
     /// The rooms, best first.
     pub(super) rooms: Vec<v1::FreeRoom>,
-    /// The slot of [`VacancySearchSubject::ignored_booking`], if that booking exists.
-    pub(super) current_slot: Option<v1::Slot>,
+    /// The slot of [`VacancySubject::ignored_booking`], if that booking exists.
+    pub(super) current_slot: Option<Slot>,
 }
 
 impl DayVacancies {
     /// Reads the free times on the day of `wanted`. The room in `wanted` is ignored.
-    pub(in crate::pages) async fn fetch(
-        req: &StaffRequest,
-        wanted: &v1::Slot,
-        subject: &VacancySearchSubject,
-    ) -> Result<Self, Problem> {
+    pub(crate) async fn fetch(req: &StaffRequest, wanted: &Slot, subject: &VacancySubject) -> Result<Self, Problem> {
         let day = req.zone.day(wanted.start_ms);
         let midnight_ms = req.zone.days_range_ms(day, 1)?.start;
         let hours = grid::bookable_minutes(&req.zone, day);
@@ -47,7 +43,7 @@ impl DayVacancies {
     }
 
     /// Returns the possible start times in this room, or in any room if the id is empty.
-    pub(in crate::pages) fn starts_ms(&self, room: &Bytes) -> Vec<i64> {
+    pub(crate) fn starts_ms(&self, room: &Bytes) -> Vec<i64> {
         let rooms = self.rooms.iter().filter(|one| room.is_empty() || one.room_id == room);
         BTreeSet::from_iter(rooms.flat_map(|one| &one.starts_ms)).into_iter().copied().collect()
     }
@@ -64,31 +60,27 @@ pub(super) fn is_free(room: &v1::FreeRoom) -> bool {
 }
 
 /// Gives a slot a room if the form has left that open. A booking that is moved keeps its own if it can.
-pub(in crate::pages) async fn assign_room_if_missing(
-    req: &StaffRequest,
-    slot: v1::Slot,
-    subject: &VacancySearchSubject,
-) -> Result<v1::Slot, Problem> {
+pub(crate) async fn ensure_room(req: &StaffRequest, slot: Slot, subject: &VacancySubject) -> Result<Slot, Problem> {
     if !slot.room_id.is_empty() {
         return Ok(slot);
     }
     let vacancy = DayVacancies::fetch(req, &slot, subject).await?;
     let current_slot = vacancy.current_slot.clone().unwrap_or_default().room_id;
-    Ok(v1::Slot { room_id: vacancy.choose_room(&current_slot)?.room_id.clone(), ..slot })
+    Ok(Slot { room_id: vacancy.choose_room(&current_slot)?.room_id.clone(), ..slot })
 }
 
 /// Returns the `count` start times that are nearest to the wanted time, in time order.
-pub(in crate::pages) fn nearest_start_times(mut starts_ms: Vec<i64>, wanted_ms: i64, count: usize) -> Vec<i64> {
+pub(crate) fn nearest_start_times(mut starts_ms: Vec<i64>, wanted_ms: i64, count: usize) -> Vec<i64> {
     starts_ms.sort_by_key(|start| start.abs_diff(wanted_ms));
     starts_ms.truncate(count);
     starts_ms.sort_unstable();
     starts_ms
 }
 
-pub(in crate::pages) fn slot_from_form(req: &StaffRequest, day: Date) -> Result<v1::Slot, Problem> {
+pub(crate) fn slot_from_form(req: &StaffRequest, day: Date) -> Result<Slot, Problem> {
     let fields = &req.http.fields;
     let start_ms = req.zone.to_instant_ms(day, fields.parsed("hora")?)?;
-    Ok(v1::Slot {
+    Ok(Slot {
         unit_id: req.unit.id.clone(),
         practitioner_id: fields.id("profissional")?,
         room_id: if fields.has("sala") { fields.id("sala")? } else { Bytes::new() },

@@ -2,21 +2,21 @@
 //! Each returns the URL of the agenda, which then shows a receipt.
 
 use super::series::{BookingSeries, SeriesSession};
-use super::vacancy::{VacancySearchSubject, assign_room_if_missing, slot_from_form};
+use super::vacancy::{VacancySubject, ensure_room, slot_from_form};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day, undo};
 use crate::pages::shared::agenda_view::AgendaView;
-use crate::pages::shared::{booking_history, words};
+use crate::pages::shared::booking_history::read_booking;
+use crate::pages::shared::words;
 use crate::session::receipts::{Receipt, Undo, UndoStep};
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
-use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::Error;
 use plantao_client::error::CODE_SLOT_TAKEN;
 use plantao_client::services::{LOCAL, WriteConfirmation};
-use plantao_proto::public::v1;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
+use plantao_proto::public::v1::{self, Slot};
 use plantao_text::code;
 
 /// The version that the cluster gives to a new booking.
@@ -35,7 +35,7 @@ pub(super) async fn book_series(req: &StaffRequest, series: &BookingSeries) -> R
     for session in &series.sessions {
         let SeriesSession { id, slot, .. } = session;
         if session.is_skipped {
-            conflicts.push((slot, Problem::new(StatusCode::CONFLICT, &session.conflict, occupancy::OTHER_TIME)));
+            conflicts.push((slot, Problem::conflict(&session.conflict, occupancy::OTHER_TIME)));
             continue;
         }
         let request = v1::BookRequest {
@@ -55,11 +55,8 @@ pub(super) async fn book_series(req: &StaffRequest, series: &BookingSeries) -> R
                 // A resubmission returns the current version, but the undo must not cancel a booking that was changed since.
                 // Provisional versions have their own numbering.
                 let seen_version = if is_provisional { version } else { FIRST_VERSION };
-                undo_steps.push(UndoStep {
-                    booking: id.clone(),
-                    seen_version,
-                    target_version: UndoStep::BEFORE_CREATION,
-                });
+                let target_version = UndoStep::BEFORE_CREATION;
+                undo_steps.push(UndoStep { booking: id.clone(), seen_version, target_version });
                 booked.push(session);
             }
             Err(error) if error.code() == Some(CODE_SLOT_TAKEN) => {
@@ -72,14 +69,10 @@ pub(super) async fn book_series(req: &StaffRequest, series: &BookingSeries) -> R
     let Some(first) = booked.first() else {
         return Err(conflicts.into_iter().next().map_or_else(|| Problem::bad_field("vezes"), |(_, problem)| problem));
     };
-    let receipt = Receipt {
-        action: "Agendado",
-        booking: first.id.clone(),
-        detail: booking_history::format_slot_time(req, &first.slot) + describe_series(req, series, &booked).as_str(),
-        caveat: describe_conflicts(req, &conflicts),
-        undo: Some(Undo::Bookings(undo_steps)),
-        ..Receipt::default()
-    };
+    let mut receipt = Receipt::of_booking(req, "Agendado", first.id.clone(), &first.slot);
+    receipt.detail += &describe_series(req, series, &booked);
+    receipt.caveat = describe_conflicts(req, &conflicts);
+    receipt.undo = Some(Undo::Bookings(undo_steps));
     AgendaView::from_fields(fields, req.zone.day(first.slot.start_ms)).url_with_receipt(req, receipt)
 }
 
@@ -92,98 +85,54 @@ pub(super) async fn change_booking(req: &StaffRequest) -> Result<String, Problem
         let step = UndoStep { booking: id, seen_version, target_version: fields.parsed("voltar")? };
         return undo::undo_booking_steps(req, &[step]).await;
     }
-    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
-    let v1::Appointment { slot, patient_id, .. } =
-        req.client.get_appointment(request).await?.appointment.unwrap_or_default();
+    let v1::Appointment { slot, patient_id, .. } = read_booking(&req.client, id.clone()).await?.unwrap_or_default();
     let mut slot = slot.unwrap_or_default();
-
-    let ChangeAttempt { action, result } = if fields.has("passo") {
-        change_state(req, id.clone(), seen_version).await?
+    let appointment_id = id.clone();
+    let (action, result) = if fields.has("passo") {
+        let state = fields.parsed("passo")?;
+        let reason = fields.get("motivo").to_owned();
+        let request = v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version, state, reason };
+        (words::state_label(request.state()), req.client.change_appointment_state(request).await)
     } else if let Some((action, amendment)) = amendment_from_form(req) {
-        ChangeAttempt { action, result: amend(req, id.clone(), seen_version, amendment).await }
+        let amendment = Some(amendment);
+        let request = v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment };
+        (action, req.client.amend_appointment(request).await)
     } else {
-        slot =
-            new_slot_from_form(req, &slot, &VacancySearchSubject { patient: patient_id, ignored_booking: id.clone() })
-                .await?;
-        reschedule(req, id.clone(), seen_version, slot.clone()).await
+        let subject = VacancySubject { patient: patient_id, ignored_booking: id.clone() };
+        slot = new_slot_from_form(req, &slot, &subject).await?;
+        let slot = Some(slot.clone());
+        let encaixe_reason = fields.get("encaixe").to_owned();
+        let request = v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot, encaixe_reason };
+        ("Remarcado", req.client.move_appointment(request).await)
     };
+    let is_stale = |error: &Error| error.code() == Some(code::STALE_VERSION);
     let (version, changed) = match result.map(|written| req.track_write(written)) {
         Ok(written) => (written.version, written.changed),
-        Err(error)
-            if error.code() == Some(code::STALE_VERSION)
-                && was_already_applied(req, &id, seen_version, &slot).await =>
-        {
+        Err(error) if is_stale(&error) && was_already_applied(req, &id, seen_version, &slot).await => {
             (seen_version + 1, false)
         }
         Err(error) => return Err(occupancy::explain_booking_error(req, error, slot.start_ms..slot.end_ms).await),
     };
-    let receipt = Receipt {
-        action: if changed { action } else { "Já estava assim" },
-        booking: id.clone(),
-        detail: booking_history::format_slot_time(req, &slot),
-        undo: changed.then(|| {
-            Undo::Bookings(vec![UndoStep { booking: id, seen_version: version, target_version: seen_version }])
-        }),
-        ..Receipt::default()
-    };
+    let mut receipt = Receipt::of_booking(req, if changed { action } else { "Já estava assim" }, id.clone(), &slot);
+    let back = UndoStep { booking: id, seen_version: version, target_version: seen_version };
+    receipt.undo = changed.then(|| Undo::Bookings(vec![back]));
     AgendaView::from_fields(fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
 }
 
-/// A change that was sent to the cluster.
-struct ChangeAttempt {
-    /// The word with which the receipt reports the change.
-    action: &'static str,
-    result: Result<WriteConfirmation, Error>,
-}
-
-async fn change_state(req: &StaffRequest, appointment_id: Bytes, seen_version: u32) -> Result<ChangeAttempt, Problem> {
-    let state = req.http.fields.parsed("passo")?;
-    let reason = req.http.fields.get("motivo").to_owned();
-    let request = v1::ChangeAppointmentStateRequest { header: None, appointment_id, seen_version, state, reason };
-    let action = words::state_label(request.state());
-    Ok(ChangeAttempt { action, result: req.client.change_appointment_state(request).await })
-}
-
-async fn amend(
-    req: &StaffRequest,
-    appointment_id: Bytes,
-    seen_version: u32,
-    amendment: Amendment,
-) -> Result<WriteConfirmation, Error> {
-    let request =
-        v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
-    req.client.amend_appointment(request).await
-}
-
-async fn reschedule(req: &StaffRequest, appointment_id: Bytes, seen_version: u32, slot: v1::Slot) -> ChangeAttempt {
-    let encaixe_reason = req.http.fields.get("encaixe").to_owned();
-    let request =
-        v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot: Some(slot), encaixe_reason };
-    ChangeAttempt { action: "Remarcado", result: req.client.move_appointment(request).await }
-}
-
 /// Returns the slot to which the form moves the booking. An unusual day needs a confirmation only if the day changes.
-async fn new_slot_from_form(
-    req: &StaffRequest,
-    current: &v1::Slot,
-    subject: &VacancySearchSubject,
-) -> Result<v1::Slot, Problem> {
+async fn new_slot_from_form(req: &StaffRequest, current: &Slot, subject: &VacancySubject) -> Result<Slot, Problem> {
     let day: Date = req.http.fields.parsed("dia")?;
     if day != req.zone.day(current.start_ms) {
         odd_day::check_day_confirmed(req, day)?;
     }
-    assign_room_if_missing(req, slot_from_form(req, day)?, subject).await
+    ensure_room(req, slot_from_form(req, day)?, subject).await
 }
 
 /// Whether the only change since the form was shown is the one that the form asks for, as after a lost response.
-async fn was_already_applied(req: &StaffRequest, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
+async fn was_already_applied(req: &StaffRequest, id: &Bytes, seen_version: u32, slot: &Slot) -> bool {
     req.wait_for_confirmed_writes().await;
-    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
-    let Ok(Some(current)) = req.client.get_appointment(request).await.map(|response| response.appointment) else {
-        return false;
-    };
-    let fields = &req.http.fields;
-    let matches_form = match fields.parsed::<i32>("passo") {
+    let Ok(Some(current)) = read_booking(&req.client, id.clone()).await else { return false };
+    let matches_form = match req.http.fields.parsed::<i32>("passo") {
         Ok(state) => current.state == state,
         Err(_) => amendment_from_form(req).is_none() && current.slot.as_ref() == Some(slot),
     };
@@ -196,9 +145,8 @@ pub(super) fn editable_text_inputs(booking: &v1::AppointmentVersion) -> [(&'stat
 }
 
 fn amendment_from_form(req: &StaffRequest) -> Option<(&'static str, Amendment)> {
-    let fields = &req.http.fields;
-    match fields.get("corrigir") {
-        "servico" => Some(("Serviço corrigido", Amendment::Service(fields.get("servico").to_owned()))),
+    match req.http.fields.get("corrigir") {
+        "servico" => Some(("Serviço corrigido", Amendment::Service(req.http.fields.get("servico").to_owned()))),
         "confirmou" => Some(("Presença confirmada", Amendment::Confirmed(true))),
         "nao-confirmou" => Some(("Confirmação retirada", Amendment::Confirmed(false))),
         _ => None,
@@ -214,12 +162,9 @@ async fn check_resubmitted_service(req: &StaffRequest, id: &Bytes, document: &By
 }
 
 fn series_interrupted_problem(booked_count: usize, error: &Error) -> Problem {
-    let problem = Problem::new(
-        StatusCode::SERVICE_UNAVAILABLE,
-        &format!("A repetição parou no meio. Sessões já agendadas: {booked_count}"),
-        "Clique de novo em Agendar para continuar. Nenhuma sessão é agendada duas vezes.",
-    );
-    Problem { code: error.code(), ..problem }
+    let what = format!("A repetição parou no meio. Sessões já agendadas: {booked_count}");
+    let fix = "Clique de novo em Agendar para continuar. Nenhuma sessão é agendada duas vezes.";
+    Problem { code: error.code(), ..Problem::retry_later(&what, fix) }
 }
 
 /// Returns the receipt's text after the first session's time: the extent of a series, or the room that was chosen automatically.
@@ -228,7 +173,7 @@ fn describe_series(req: &StaffRequest, series: &BookingSeries, booked: &[&Series
     match booked {
         [.., last] if planned_count > 1 => {
             let of_planned = if booked.len() == planned_count { String::new() } else { format!(" de {planned_count}") };
-            format!(" · {}{of_planned} sessões, até {}", booked.len(), format_day(req, &last.slot))
+            format!(" · {}{of_planned} sessões, até {}", booked.len(), req.zone.date(last.slot.start_ms))
         }
         [only] if !req.http.fields.has("sala") => format!(" · {}", only.room),
         _ => String::new(),
@@ -236,16 +181,12 @@ fn describe_series(req: &StaffRequest, series: &BookingSeries, booked: &[&Series
 }
 
 /// Lists the days that were not booked, each with its cause. Empty if there are none.
-fn describe_conflicts(req: &StaffRequest, conflicts: &[(&v1::Slot, Problem)]) -> String {
+fn describe_conflicts(req: &StaffRequest, conflicts: &[(&Slot, Problem)]) -> String {
     if conflicts.is_empty() {
         return String::new();
     }
     // A receipt names no patient, and a conflict's message names the slot's holder after these words.
     let cause = |problem: &Problem| problem.what.split(" neste horário").next().unwrap_or_default().to_lowercase();
-    let days = conflicts.iter().map(|(slot, problem)| format!("{} ({})", format_day(req, slot), cause(problem)));
+    let days = conflicts.iter().map(|(slot, problem)| format!("{} ({})", req.zone.date(slot.start_ms), cause(problem)));
     format!("Sem agendamento: {}.", Vec::from_iter(days).join(", "))
-}
-
-fn format_day(req: &StaffRequest, slot: &v1::Slot) -> String {
-    req.zone.day(slot.start_ms).strftime("%d/%m/%Y").to_string()
 }

@@ -9,8 +9,8 @@ use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
 use jiff::civil::Date;
 use plantao_proto::provisional::is_provisional;
-use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
+use plantao_proto::public::v1::{self, OpenAgendaResponse};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -55,11 +55,7 @@ pub(super) struct CardContext<'a> {
 }
 
 /// Returns the cards by start time. `closures` are the ids of the blocks of the whole unit, which get one card each.
-pub(super) fn build_cards(
-    open: v1::OpenAgendaResponse,
-    closures: &BTreeSet<Bytes>,
-    context: &CardContext<'_>,
-) -> Vec<AgendaCard> {
+pub(super) fn build(open: OpenAgendaResponse, closures: &BTreeSet<Bytes>, context: &CardContext) -> Vec<AgendaCard> {
     let mut cards: Vec<AgendaCard> = open.items.into_iter().map(|item| AgendaCard::of_booking(item, context)).collect();
     let mut shown = BTreeSet::new();
     for block in open.blocks {
@@ -107,6 +103,7 @@ impl AgendaCard {
         let is_today = has_name && req.zone.day(slot.start_ms) == req.zone.today();
         let own_state = (is_today && req.may_attend_patients_of(&slot.practitioner_id)).then(|| booking.state());
         let is_awaited = is_today && booking.state() == Booked && req.can_book() && req.does_reception_work();
+        let marked_name = words::with_deceased_mark(&item.patient_name, item.patient_has_died);
         let page = match own_state {
             Some(Booked | Arrived | Closed) => {
                 format!("/prontuario?paciente={}&agendamento={id}", id_text(&booking.patient_id))
@@ -118,17 +115,9 @@ impl AgendaCard {
             href: if has_name { format!("{page}&vista={}", view.token()) } else { String::new() },
             check_in: is_awaited.then_some(booking.version),
             own_state,
-            title: if has_name {
-                words::with_deceased_mark(&item.patient_name, item.patient_has_died)
-            } else {
-                "Paciente".to_owned()
-            },
+            title: if has_name { marked_name } else { "Paciente".to_owned() },
             service: item.service.chars().filter_map(visible_char).collect(),
-            phones: item
-                .phones
-                .iter()
-                .map(|phone| (phone.clone(), words::format_phones(std::slice::from_ref(phone))))
-                .collect(),
+            phones: item.phones.iter().map(|phone| (phone.clone(), words::format_phone(phone))).collect(),
             place: [directory.name(&slot.practitioner_id), directory.name(&slot.room_id)].join(" · "),
             professional: slot.practitioner_id,
             room: slot.room_id,

@@ -11,8 +11,9 @@ use crate::common::time;
 use crate::pages::shared::agenda_view;
 use crate::pages::shared::agenda_view::AgendaView;
 use crate::pages::shared::directory::{Directory, DirectoryEntry};
+use crate::pages::shared::pending_bookings::{PendingBooking, list_pending_bookings};
 use crate::session::receipts::{Receipt, Undo};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::http::StatusCode;
 use cards::AgendaCard;
@@ -50,7 +51,7 @@ struct Agenda<'a> {
     columns: Vec<AgendaColumn<'a>>,
     hours: Range<i64>,
     has_more: bool,
-    undecided: Vec<crate::pages::shared::pending_bookings::PendingBooking>,
+    undecided: Vec<PendingBooking>,
     receipt: Option<Arc<Receipt>>,
     /// The id and the patient of the booking that the receipt is about.
     changed_id: String,
@@ -59,16 +60,13 @@ struct Agenda<'a> {
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     if req.units.is_empty() {
-        return Err(Problem::new(
-            StatusCode::NOT_FOUND,
-            "A rede ainda não tem unidades.",
-            "O gestor cria a primeira na página Unidade.",
-        ));
+        let fix = "O gestor cria a primeira na página Unidade.";
+        return Err(Problem::new(StatusCode::NOT_FOUND, "A rede ainda não tem unidades.", fix));
     }
     let app = Arc::clone(&req.http.app);
     let _permit = app.agenda_permits.acquire().await;
     let fields = &req.http.fields;
-    let day = if fields.has("dia") { fields.parsed("dia")? } else { req.zone.today() };
+    let day = fields.optional("dia")?.unwrap_or_else(|| req.zone.today());
     let mut view = AgendaView::from_agenda_query(fields, day);
     // The menu opens a professional's own day. Every link of the agenda itself has the field `dia`.
     if req.is_clinician() && !req.does_reception_work() && fields.find("dia").is_none() && view.only.is_none() {
@@ -82,9 +80,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     read_agenda.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
     req.agenda_gaps = crate::session::gaps::describe_gaps_for_staff(&req, &read_agenda.gaps);
     let days = req.zone.days_range_ms(view.first_day(), view.length_days())?;
-    let undecided =
-        crate::pages::shared::pending_bookings::list_pending_bookings(&req, |_, slot| days.contains(&slot.start_ms))
-            .await;
+    let undecided = list_pending_bookings(&req, |_, slot| days.contains(&slot.start_ms)).await;
     req.agenda_days = Some(days);
     let mut directory = Directory::read(&req).await?;
     let closures = crate::pages::agenda::occupancy::whole_unit_block_ids(&read_agenda.blocks, &directory);
@@ -98,14 +94,15 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         entries.iter().find(|entry| entry.id == view.filter_id_text()).or(entries.first().filter(|_| view.is_week));
     view = view.filtered_to(chosen.map_or("", |entry| &entry.id));
     let has_more = read_agenda.more;
-    let mut cards =
-        cards::build_cards(read_agenda, &closures, &cards::CardContext { req: &req, directory: &directory, view });
+    let context = cards::CardContext { req: &req, directory: &directory, view };
+    let mut cards = cards::build(read_agenda, &closures, &context);
     if req.http.cluster_view.is_provisional_deadline_past() {
         return Box::pin(sheet::show(&req, cards)).await;
     }
     let receipt = agenda_view::requested_receipt(&req).filter(|_| req.http.problem.is_none());
     let receipt_id = receipt.as_ref().map(|receipt| id_text(&receipt.booking)).unwrap_or_default();
-    let changed = cards.iter().find(|card| card.id == receipt_id).map(|card| (card.id.clone(), card.title.clone()));
+    let changed = cards.iter().find(|card| card.id == receipt_id);
+    let (changed_id, changed_title) = changed.map(|card| (card.id.clone(), card.title.clone())).unwrap_or_default();
     cards.retain(|card| chosen.is_none_or(|entry| card.belongs_to(entry)));
 
     let column = |entry, day| AgendaColumn::new(entry, AgendaView { day, ..view }, &cards, &req);
@@ -114,16 +111,14 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         Some(entry) => vec![column(entry, day)],
         None => entries.iter().map(|entry| column(entry, day)).collect(),
     };
-    let hours = grid_hours(&columns);
-    let (changed_id, changed_title) = changed.unwrap_or_default();
     let agenda = Agenda {
         req: &req,
         view,
         entries,
         chosen,
         cards: &cards,
+        hours: grid_hours(&columns),
         columns,
-        hours,
         has_more,
         undecided,
         receipt,
@@ -135,10 +130,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 
 /// Handles the button *Desfazer* of a receipt.
 pub(crate) async fn undo_last_change(req: StaffRequest) -> PageResult {
-    match req.run_change(undo::undo_last_change(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    req.run_change(undo::undo_last_change(&req)).await.or_show(req, show).await
 }
 
 /// Reads the view's days from the node in one audited read.
@@ -221,11 +213,8 @@ impl<'a> Agenda<'a> {
         if let [column] = self.columns.as_slice()
             && self.req.can_book()
         {
-            let busy = column
-                .cards
-                .iter()
-                .filter(|(card, _)| card.is_held)
-                .map(|(card, _)| card.minute_range(self.view.day, self.req));
+            let held = column.cards.iter().filter(|(card, _)| card.is_held);
+            let busy = held.map(|(card, _)| card.minute_range(self.view.day, self.req));
             for gap in grid::free_ranges(grid::bookable_minutes(&self.req.zone, self.view.day), busy.collect()) {
                 let (from, to) = (time::format_minute(gap.start), time::format_minute(gap.end));
                 let href = format!("{}&hora={from}", column.href_of_slot());
@@ -259,10 +248,9 @@ impl<'a> Agenda<'a> {
 impl<'a> AgendaColumn<'a> {
     fn new(entry: &DirectoryEntry, view: AgendaView, all: &'a [AgendaCard], req: &StaffRequest) -> Self {
         let day: Date = view.day;
-        let is_shown = |card: &&AgendaCard| {
-            card.belongs_to(entry) && !card.is_cancelled && !card.minute_range(day, req).is_empty()
-        };
-        let cards: Vec<&AgendaCard> = all.iter().filter(is_shown).collect();
+        let own = all.iter().filter(|card| card.belongs_to(entry) && !card.is_cancelled);
+        let cards: Vec<&AgendaCard> = own.filter(|card| !card.minute_range(day, req).is_empty()).collect();
+        let positions = grid::lay_out_cards(cards.iter().map(|card| card.minute_range(day, req)));
         // In a professional's column, a room is chosen automatically. In a room's column, the form asks for the professional.
         let (professional, room) =
             if view.by_room { (String::new(), entry.id.clone()) } else { (entry.id.clone(), String::new()) };
@@ -270,11 +258,7 @@ impl<'a> AgendaColumn<'a> {
             title: if view.is_week { time::format_weekday_and_day(day) } else { entry.name.clone() },
             href: view.as_day().filtered_to(&entry.id).href(),
             slot: [("dia", day.to_string()), ("profissional", professional), ("sala", room), ("vista", view.token())],
-            cards: cards
-                .iter()
-                .copied()
-                .zip(grid::lay_out_cards(cards.iter().map(|card| card.minute_range(day, req))))
-                .collect(),
+            cards: cards.into_iter().zip(positions).collect(),
             now: (day == req.zone.today()).then(|| req.zone.minute_of_day(day, time::now_ms())),
         }
     }

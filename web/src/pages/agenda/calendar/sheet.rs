@@ -7,13 +7,15 @@ use crate::pages::chart::held_items::HeldItems;
 use crate::pages::chart::imported_columns::ImportedColumns;
 use crate::pages::chart::record::RecordView;
 use crate::pages::shared::patient_bookings::PatientBookings;
-use crate::pages::shared::patients;
+use crate::pages::shared::patients::read_patient;
 use crate::pages::shared::units::UnitDirectory;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::services::LOCAL;
 use plantao_proto::fhir::ALLERGY;
 use plantao_proto::public::v1::{self, GapKind};
+
+const UNREADABLE: &str = "Não foi possível ler as alergias. Pergunte ao paciente.";
 
 #[derive(Template)]
 #[template(path = "sheet.html")]
@@ -26,21 +28,17 @@ pub(super) async fn show(req: &StaffRequest, cards: Vec<AgendaCard>) -> PageResu
     let places = UnitDirectory::read(req).await?;
     let mut rows = Vec::new();
     for card in cards.into_iter().filter(|card| !card.is_cancelled) {
-        let lines = if req.is_clinician() && !card.is_block {
-            allergy_lines(req, &places, &card).await
-        } else {
-            Ok(Vec::new())
-        };
-        rows.push((
-            card,
-            lines.unwrap_or_else(|_| vec!["Não foi possível ler as alergias. Pergunte ao paciente.".to_owned()]),
-        ));
+        let mut lines = Vec::new();
+        if req.is_clinician() && !card.is_block {
+            lines = allergy_lines(req, &places, &card).await.unwrap_or_else(|_| vec![UNREADABLE.to_owned()]);
+        }
+        rows.push((card, lines));
     }
     req.page("Agenda", &DaySheet { req, rows })
 }
 
 async fn allergy_lines(req: &StaffRequest, places: &UnitDirectory, card: &AgendaCard) -> Result<Vec<String>, Problem> {
-    let patient = patients::read_patient(req, card.patient.clone()).await?;
+    let patient = read_patient(req, card.patient.clone()).await?;
     let patient_id = patient.stored.id.clone();
     let pinned_kinds = vec![ALLERGY.to_owned()];
     let request = v1::OpenChartRequest { read: Some(LOCAL), patient_id, pinned_kinds, ..Default::default() };

@@ -1,16 +1,17 @@
 //! The card of a booking that could not be applied, with the free times to offer instead.
 
-use super::card::{APPLY, ConflictSide, DiscardOption, PendingCard, PendingCase, RebookingOptions};
+use super::card::{APPLY, ConflictSide, DiscardOption, PendingCard, PendingCase, RebookingOptions, Times};
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::common::time;
-use crate::pages::agenda::booking::vacancy::{DayVacancies, VacancySearchSubject, nearest_start_times};
+use crate::pages::agenda::booking::vacancy::{DayVacancies, VacancySubject, nearest_start_times};
+use crate::pages::shared::booking_history::{format_slot, join_parts};
 use crate::pages::shared::directory::Directory;
-use crate::pages::shared::{booking_history, words};
+use crate::pages::shared::words;
 use crate::session::staff_request::StaffRequest;
 use jiff::civil::{Date, Weekday};
 use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
-use plantao_proto::public::v1::{self, ResourceKind};
+use plantao_proto::public::v1::{self, ResourceKind, Slot};
 use plantao_text::code;
 
 /// This many times are suggested on the wanted day, and one more on the next working day.
@@ -21,9 +22,8 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
     let PendingCase { req, content, .. } = *case;
     let wanted = content.wanted.clone().unwrap_or_default();
     let slot = wanted.slot.clone().unwrap_or_default();
-    let mut names = Directory::read(req).await?;
     let current_slot = content.current.as_ref().and_then(|current| current.slot.as_ref());
-    names.add_guests_and_retired(req, &Vec::from_iter(current_slot.into_iter().chain([&slot]))).await?;
+    let names = Directory::read_with_slots(req, current_slot.into_iter().chain([&slot]).collect()).await?;
 
     // A booking that the unit cancelled needs no slot, so the slot's current holder is irrelevant.
     let needs_time = !matches!(wanted.state(), Cancelled | NoShow);
@@ -37,20 +37,14 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
     let mut sides = vec![provisional_side(case, &wanted, &names)];
     sides.extend(holder.map(|holder| occupant_conflict_side(case, holder)));
     sides.extend(content.current.as_ref().map(|current| current_booking_conflict_side(case, current, &names)));
-    let mut card = PendingCard {
-        title: title(case, holder, &slot, &names),
-        subtitle: format!(
-            "{}, {}",
-            req.zone.long_date(req.zone.day(slot.start_ms)),
-            req.zone.clock_time(slot.start_ms)
-        ),
-        sides,
-        discard: Some(discard_option(content)),
-        ..PendingCard::default()
-    };
+    let day = req.zone.long_date(req.zone.day(slot.start_ms));
+    let subtitle = format!("{day}, {}", req.zone.clock_time(slot.start_ms));
+    let title = title(case, holder, &slot, &names);
+    let mut card = PendingCard { title, subtitle, sides, discard: Some(discard_option(content)), ..Default::default() };
     let first_name = case.patient_name().split(' ').next().unwrap_or_default();
     if holder.is_none() {
-        (card.advice, card.apply) = free_slot_advice(case, &wanted, first_name);
+        let (advice, caption) = free_slot_advice(case, &wanted, first_name);
+        card = PendingCard { advice, apply: Some((APPLY, caption)), ..card };
     } else if is_booked_twice {
         let then = if wanted.state() == Booked { "use aquele" } else { "marque a chegada naquele" };
         card.advice = format!(
@@ -78,46 +72,35 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
             ("sala", id_text(&slot.room_id)),
             ("minutos", slot_minutes(&slot).to_string()),
         ];
-        let times = if is_taken && !is_over {
-            suggested_times(req, &slot, &booking_subject(content)).await?
-        } else {
-            Vec::new()
-        };
-        card.rebooking = Some(RebookingOptions {
-            fields,
-            times,
-            offers_time: !is_over,
-            offers_encaixe: is_taken && req.can_overbook(),
-        });
+        let mut times = Vec::new();
+        if is_taken && !is_over {
+            times = suggested_times(req, &slot, &booking_subject(content)).await?;
+        }
+        let offers_encaixe = is_taken && req.can_overbook();
+        card.rebooking = Some(RebookingOptions { fields, times, offers_time: !is_over, offers_encaixe });
     }
     Ok(card)
 }
 
 /// Returns the advice and the button for a provisional booking whose slot nobody holds.
-fn free_slot_advice(
-    case: &PendingCase<'_>,
-    wanted: &v1::Appointment,
-    first_name: &str,
-) -> (String, Option<(&'static str, &'static str)>) {
+fn free_slot_advice(case: &PendingCase<'_>, wanted: &v1::Appointment, first_name: &str) -> (String, &'static str) {
     let PendingCase { req, content, .. } = *case;
     match &content.current {
         Some(current) if !case.needs_approval() => {
-            let dropped_ms =
-                dropped_booking_start_ms(wanted, current).map(|start_ms| req.zone.format_short_datetime(start_ms));
-            let warning = dropped_ms
-                .map(|time| format!("Se valer o que foi feito aqui, {first_name} perde o horário de {time}. "));
+            let dropped = dropped_booking_start_ms(wanted, current).map(|ms| req.zone.format_short_datetime(ms));
+            let warning =
+                dropped.map(|time| format!("Se valer o que foi feito aqui, {first_name} perde o horário de {time}. "));
             let advice = format!("{}Confira com {first_name} o que vale:", warning.unwrap_or_default());
-            (advice, Some((APPLY, "Vale o que foi feito aqui")))
+            (advice, "Vale o que foi feito aqui")
         }
-        Some(_) => (case.reason(), Some((APPLY, "Aprovar a mudança"))),
-        None if matches!(wanted.state(), Cancelled | NoShow) => (
-            "Este agendamento já não ocupa o horário, e não há o que remarcar.".to_owned(),
-            Some((APPLY, "Fechar a pendência")),
-        ),
+        Some(_) => (case.reason(), "Aprovar a mudança"),
+        None if matches!(wanted.state(), Cancelled | NoShow) => {
+            ("Este agendamento já não ocupa o horário, e não há o que remarcar.".to_owned(), "Fechar a pendência")
+        }
         None if case.item.code == code::SLOT_TAKEN => {
-            ("O horário estava ocupado, e agora está livre.".to_owned(), Some((APPLY, "Registrar como foi feito aqui")))
+            ("O horário estava ocupado, e agora está livre.".to_owned(), "Registrar como foi feito aqui")
         }
-        None => (case.reason(), Some((APPLY, "Registrar como foi feito aqui"))),
+        None => (case.reason(), "Registrar como foi feito aqui"),
     }
 }
 
@@ -129,26 +112,23 @@ fn dropped_booking_start_ms(wanted: &v1::Appointment, current: &v1::Appointment)
     (current.state() == Booked && wanted_ms != current_ms && is_about_its_time).then_some(current_ms)
 }
 
-pub(super) fn booking_subject(content: &v1::PendingContent) -> VacancySearchSubject {
+pub(super) fn booking_subject(content: &v1::PendingContent) -> VacancySubject {
     let moved = content.current.as_ref().map(|current| current.id.clone()).unwrap_or_default();
-    VacancySearchSubject { patient: content.patient_id.clone(), ignored_booking: moved }
+    VacancySubject { patient: content.patient_id.clone(), ignored_booking: moved }
 }
 
 /// Fills in the form for another time with all of the wanted slot but its hour.
 pub(super) fn prefill_rebooking_form(req: &mut StaffRequest, content: &v1::PendingContent) {
     let slot = content.wanted.as_ref().and_then(|wanted| wanted.slot.clone()).unwrap_or_default();
     let fields = &mut req.http.fields;
-    if fields.has("livre") {
-        let time = fields.get("livre").to_owned();
-        fields.replace("hora", time);
-    }
+    fields.adopt_clicked_free_time();
     fields.set_if_empty("dia", req.zone.day(slot.start_ms).max(req.zone.today()));
     fields.set_if_empty("minutos", slot_minutes(&slot));
     fields.set_if_empty("profissional", id_text(&slot.practitioner_id));
     fields.set_if_empty("sala", id_text(&slot.room_id));
 }
 
-fn title(case: &PendingCase<'_>, holder: Option<&v1::SlotHolder>, slot: &v1::Slot, names: &Directory) -> String {
+fn title(case: &PendingCase<'_>, holder: Option<&v1::SlotHolder>, slot: &Slot, names: &Directory) -> String {
     let patient = case.patient_name();
     let Some(holder) = holder else {
         return match case.content.current {
@@ -169,43 +149,37 @@ fn provisional_side(case: &PendingCase<'_>, wanted: &v1::Appointment, names: &Di
     let state = if wanted.state() == Booked { "" } else { words::state_label(wanted.state()) };
     let details = match case.content.current {
         Some(_) => vec![describe_booking(case.req, wanted, names), case.byline("alterado")],
-        None => vec![booking_history::join_parts(&[&wanted.service, state, &case.byline("marcado")])],
+        None => vec![join_parts(&[&wanted.service, state, &case.byline("marcado")])],
     };
     ConflictSide { details, ..case.provisional_side() }
 }
 
 fn occupant_conflict_side(case: &PendingCase<'_>, holder: &v1::SlotHolder) -> ConflictSide {
     let Some(slot) = &holder.slot else {
-        return ConflictSide { is_confirmed: true, name: "Horário bloqueado".to_owned(), ..ConflictSide::default() };
+        return ConflictSide::confirmed("Horário bloqueado");
     };
     let name = match holder.patient_name.as_str() {
-        "" => booking_history::join_parts(&["Outro atendimento", &holder.unit_name]),
+        "" => join_parts(&["Outro atendimento", &holder.unit_name]),
         patient => patient.to_owned(),
     };
     let booked =
         if holder.booked_ms == 0 { String::new() } else { format!("marcado {}", case.format_time(holder.booked_ms)) };
-    let details = vec![booking_history::join_parts(&[&case.req.zone.time_range(slot.start_ms, slot.end_ms), &booked])];
-    ConflictSide { is_confirmed: true, name, details, ..ConflictSide::default() }
+    let details = vec![join_parts(&[&case.req.zone.time_range(slot.start_ms, slot.end_ms), &booked])];
+    ConflictSide { details, ..ConflictSide::confirmed(&name) }
 }
 
 fn current_booking_conflict_side(case: &PendingCase<'_>, current: &v1::Appointment, names: &Directory) -> ConflictSide {
-    ConflictSide {
-        is_confirmed: true,
-        name: "Como está na agenda".to_owned(),
-        href: format!("/agendamento?id={}", id_text(&current.id)),
-        details: vec![
-            describe_booking(case.req, current, names),
-            format!("última mudança {}", case.format_time(case.content.current_changed_ms)),
-        ],
-        ..ConflictSide::default()
-    }
+    let changed = format!("última mudança {}", case.format_time(case.content.current_changed_ms));
+    let details = vec![describe_booking(case.req, current, names), changed];
+    let href = format!("/agendamento?id={}", id_text(&current.id));
+    ConflictSide { href, details, ..ConflictSide::confirmed("Como está na agenda") }
 }
 
 fn describe_booking(req: &StaffRequest, booking: &v1::Appointment, names: &Directory) -> String {
-    let place = booking_history::format_slot(req, names, &booking.slot.clone().unwrap_or_default());
+    let place = format_slot(req, names, &booking.slot.clone().unwrap_or_default());
     let state =
         if booking.confirmed && booking.state() == Booked { "Confirmou" } else { words::state_label(booking.state()) };
-    booking_history::join_parts(&[&place, &booking.service, state])
+    join_parts(&[&place, &booking.service, state])
 }
 
 const fn discard_option(content: &v1::PendingContent) -> DiscardOption {
@@ -222,26 +196,17 @@ const fn discard_option(content: &v1::PendingContent) -> DiscardOption {
 }
 
 /// Returns the free times nearest to the wanted time.
-async fn suggested_times(
-    req: &StaffRequest,
-    slot: &v1::Slot,
-    subject: &VacancySearchSubject,
-) -> Result<Vec<(i64, String)>, Problem> {
+async fn suggested_times(req: &StaffRequest, slot: &Slot, subject: &VacancySubject) -> Result<Times, Problem> {
     let wanted_day = req.zone.day(slot.start_ms);
     let first = wanted_day.max(req.zone.today());
     let mut times = Vec::new();
     for (day, count) in [(first, SAME_DAY_MAX), (next_working_day(first), 1)] {
         let shift_ms = req.zone.days_range_ms(day, 1)?.start - req.zone.days_range_ms(wanted_day, 1)?.start;
-        let wanted = v1::Slot { start_ms: slot.start_ms + shift_ms, end_ms: slot.end_ms + shift_ms, ..slot.clone() };
-        let free = DayVacancies::fetch(req, &wanted, subject)
-            .await
-            .map(|day| day.starts_ms(&slot.room_id))
-            .unwrap_or_default();
-        times.extend(
-            nearest_start_times(free, wanted.start_ms, count)
-                .into_iter()
-                .map(|ms| (ms, req.zone.format_short_datetime(ms))),
-        );
+        let wanted = Slot { start_ms: slot.start_ms + shift_ms, end_ms: slot.end_ms + shift_ms, ..slot.clone() };
+        let vacancies = DayVacancies::fetch(req, &wanted, subject).await;
+        let free = vacancies.map(|day| day.starts_ms(&slot.room_id)).unwrap_or_default();
+        let nearest = nearest_start_times(free, wanted.start_ms, count);
+        times.extend(nearest.into_iter().map(|ms| (ms, req.zone.format_short_datetime(ms))));
     }
     Ok(times)
 }
@@ -255,7 +220,7 @@ fn next_working_day(day: Date) -> Date {
     time::add_days(day, days)
 }
 
-const fn slot_minutes(slot: &v1::Slot) -> i64 {
+const fn slot_minutes(slot: &Slot) -> i64 {
     (slot.end_ms - slot.start_ms) / 60_000
 }
 

@@ -1,5 +1,6 @@
 //! One pending item as the page shows it: the conflicting versions, and the resolutions that this person can choose.
 
+use crate::pages::shared::words::with_deceased_mark;
 use crate::session::staff_request::StaffRequest;
 use plantao_fhir::readable;
 use plantao_messages::{Lang, codes};
@@ -64,18 +65,27 @@ pub(super) struct PendingCase<'a> {
 }
 
 impl PendingCard {
+    /// Starts a card with a button, captioned `apply`, that applies the item as it is.
+    pub(super) fn new(title: String, advice: String, apply: &'static str) -> Self {
+        Self { title, advice, apply: Some((APPLY, apply)), ..Self::default() }
+    }
+
     /// The form that `ver` names, if this card leads to it.
     pub(super) fn offered_form(&self, name: &str) -> Option<&'static str> {
-        let offered = [
-            (OTHER_TIME, self.rebooking.as_ref().is_some_and(|rebooking| rebooking.offers_time)),
-            (ENCAIXE, self.rebooking.as_ref().is_some_and(|rebooking| rebooking.offers_encaixe)),
-            (DISCARD, self.discard.is_some()),
-        ];
-        offered.into_iter().find(|(form, is_offered)| *form == name && *is_offered).map(|(form, _)| form)
+        match name {
+            OTHER_TIME => self.rebooking.as_ref()?.offers_time.then_some(OTHER_TIME),
+            ENCAIXE => self.rebooking.as_ref()?.offers_encaixe.then_some(ENCAIXE),
+            DISCARD => self.discard.is_some().then_some(DISCARD),
+            _ => None,
+        }
     }
 }
 
 impl ConflictSide {
+    pub(super) fn confirmed(name: &str) -> Self {
+        Self { is_confirmed: true, name: name.to_owned(), ..Self::default() }
+    }
+
     pub(super) fn label(&self) -> &'static str {
         self.label.unwrap_or(if self.is_confirmed { "Confirmado" } else { "Não confirmado" })
     }
@@ -107,14 +117,8 @@ impl PendingCase<'_> {
 
     /// The unit's side, with the patient and their telephones.
     pub(super) fn provisional_side(&self) -> ConflictSide {
-        ConflictSide {
-            name: crate::pages::shared::words::with_deceased_mark(
-                &self.content.patient_name,
-                self.content.patient_has_died,
-            ),
-            phones: self.content.phones.clone(),
-            ..ConflictSide::default()
-        }
+        let name = with_deceased_mark(&self.content.patient_name, self.content.patient_has_died);
+        ConflictSide { name, phones: self.content.phones.clone(), ..ConflictSide::default() }
     }
 
     pub(super) const fn needs_approval(&self) -> bool {
@@ -131,11 +135,13 @@ impl PendingCase<'_> {
     }
 }
 
+/// The suggested times, each with its start in milliseconds and its caption.
+pub(super) type Times = Vec<(i64, String)>;
+
 pub(super) struct RebookingOptions {
     /// The hidden fields of the suggested times.
     pub(super) fields: [(&'static str, String); 3],
-    /// The suggested times, each with its start in milliseconds and its caption.
-    pub(super) times: Vec<(i64, String)>,
+    pub(super) times: Times,
     pub(super) offers_time: bool,
     pub(super) offers_encaixe: bool,
 }

@@ -7,20 +7,22 @@ mod card;
 mod topics;
 
 use super::booking::choices::BookingChoices;
-use super::booking::vacancy::{assign_room_if_missing, slot_from_form};
+use super::booking::vacancy::{ensure_room, slot_from_form};
 use super::odd_day::UnusualDayConfirmation;
 use super::silent_units::SilentUnitWarning;
 use super::{blocks, occupancy, odd_day, silent_units};
-use crate::common::fields::{FormFields, id_text};
+use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
+use crate::pages::shared::booking_history::format_slot_time;
 use crate::pages::shared::directory::Directory;
-use crate::pages::shared::pending_bookings::read_pending_items;
-use crate::pages::shared::{agenda_view, booking_history, words};
+use crate::pages::shared::pending_bookings::read_pending;
+use crate::pages::shared::{agenda_view, words};
+use crate::session::menu::blocked_bookings::list_blocked_bookings;
 use crate::session::receipts::Receipt;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
-use axum::http::{Method, StatusCode};
+use axum::http::Method;
 use card::{PendingCard, PendingCase};
 use data_encoding::HEXLOWER;
 use plantao_proto::public::v1;
@@ -53,7 +55,6 @@ struct PendingListPage<'a> {
 #[template(path = "pending_item.html")]
 struct PendingItemPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     card: PendingCard,
     /// The value of the field `ver` if the card offers that form, and empty otherwise.
     form: &'a str,
@@ -65,7 +66,7 @@ struct PendingItemPage<'a> {
 
 pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let token = HEXLOWER.decode(req.http.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
-    let response = read_pending_items(&req, Bytes::new(), token.into()).await?;
+    let response = read_pending(&req, Bytes::new(), token.into()).await?;
     let (own, others): (Vec<_>, Vec<_>) = response.items.iter().partition(|item| item.content.is_some());
     let mut cards = Vec::new();
     for item in own {
@@ -76,11 +77,7 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
         req: &req,
         receipt: agenda_view::requested_receipt(&req),
         cards,
-        conflicting: blocks::describe_conflicting_bookings(
-            &req,
-            &crate::session::menu::blocked_bookings::list_blocked_bookings(&req).await?,
-        )
-        .await?,
+        conflicting: blocks::describe_conflicting_bookings(&req, &list_blocked_bookings(&req).await?).await?,
         for_others: others.len(),
         has_closed_charts: req.is_clinician() && others.iter().any(|item| matches!(item.topic(), Chart | File)),
         elsewhere: req.units.iter().filter(is_elsewhere).collect(),
@@ -94,7 +91,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     if !req.http.fields.has("id") {
         return list(req).await;
     }
-    let response = read_pending_items(&req, req.http.fields.id("id")?, Bytes::new()).await?;
+    let response = read_pending(&req, req.http.fields.id("id")?, Bytes::new()).await?;
     let Some(item) = response.items.first() else {
         // Keep an existing error: after an unknown outcome, the person must still be told that the outcome is unknown.
         req.http.problem.get_or_insert_with(already_resolved_problem);
@@ -114,7 +111,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         odd_day = odd_day::detect_unusual_day(&req, day).filter(|_| req.http.head.method == Method::POST);
         silent = SilentUnitWarning::for_form(&req).await;
     }
-    let page = PendingItemPage { req: &req, fields: &req.http.fields, card, form, directory, choices, odd_day, silent };
+    let page = PendingItemPage { req: &req, card, form, directory, choices, odd_day, silent };
     req.page(TITLE, &page)
 }
 
@@ -149,12 +146,11 @@ async fn apply_decision(req: &StaffRequest) -> Result<String, Problem> {
         card::OTHER_TIME => {
             let day = fields.parsed("dia")?;
             odd_day::check_day_confirmed(req, day)?;
-            let items = read_pending_items(req, request.pending_id.clone(), Bytes::new()).await?.items;
+            let items = read_pending(req, request.pending_id.clone(), Bytes::new()).await?.items;
             let content = items.first().and_then(|item| item.content.as_ref()).ok_or_else(already_resolved_problem)?;
-            let slot = request.slot.insert(
-                assign_room_if_missing(req, slot_from_form(req, day)?, &booking::booking_subject(content)).await?,
-            );
-            detail = format!("o novo horário é {}", booking_history::format_slot_time(req, slot));
+            let subject = booking::booking_subject(content);
+            let slot = request.slot.insert(ensure_room(req, slot_from_form(req, day)?, &subject).await?);
+            detail = format!("o novo horário é {}", format_slot_time(req, slot));
         }
         card::ENCAIXE if !fields.has("encaixe") => return Err(Problem::invalid("Falta o motivo do encaixe.")),
         card::ENCAIXE => {
@@ -181,11 +177,8 @@ async fn apply_decision(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 fn already_resolved_problem() -> Problem {
-    Problem::new(
-        StatusCode::CONFLICT,
-        "Esta pendência já foi resolvida, ou mudou depois que você abriu.",
-        "Nada foi alterado agora. Veja abaixo o que ainda falta.",
-    )
+    let fix = "Nada foi alterado agora. Veja abaixo o que ainda falta.";
+    Problem::conflict("Esta pendência já foi resolvida, ou mudou depois que você abriu.", fix)
 }
 
 impl PendingItemPage<'_> {

@@ -2,9 +2,11 @@
 //!
 //! The cluster's version is read with the person's rights. If they may not read it, the card shows only the unit's version.
 
-use super::card::{APPLY, ConflictSide, DiscardOption, MERGE, PendingCard, PendingCase};
+use super::card::{ConflictSide, DiscardOption, MERGE, PendingCard, PendingCase};
 use crate::common::fields::id_text;
-use crate::pages::shared::{booking_history, patients, words};
+use crate::pages::shared::booking_history::join_parts;
+use crate::pages::shared::patients::read_registration;
+use crate::pages::shared::words;
 use axum::body::Bytes;
 use plantao_client::patients::display_name;
 use plantao_client::services::LOCAL;
@@ -46,14 +48,7 @@ pub(super) async fn patient_card(case: &PendingCase<'_>) -> PendingCard {
         ),
         _ => (format!("Uma alteração no cadastro de {name} não entrou"), case.reason()),
     };
-    PendingCard {
-        title,
-        sides,
-        advice,
-        apply: Some((APPLY, "Valem os dados daqui")),
-        discard: Some(KEEP_REGISTRATION),
-        ..PendingCard::default()
-    }
+    PendingCard { sides, discard: Some(KEEP_REGISTRATION), ..PendingCard::new(title, advice, "Valem os dados daqui") }
 }
 
 /// The rules refuse this correction for as long as the other patient has the CPF, so the card does not offer to apply it.
@@ -135,7 +130,7 @@ pub(super) async fn chart_card(case: &PendingCase<'_>) -> PendingCard {
         caption: "Descartar",
         consequence: "O que foi escrito aqui não entra no prontuário, e isso não pode ser desfeito. Copie antes o que quiser aproveitar.",
     };
-    PendingCard { title, sides, advice, apply: Some((APPLY, apply)), discard: Some(discard), ..PendingCard::default() }
+    PendingCard { sides, discard: Some(discard), ..PendingCard::new(title, advice, apply) }
 }
 
 /// Explains the effect of applying an item to a record that both sides changed. `is_withdrawn` is the cluster's state.
@@ -158,14 +153,10 @@ pub(super) async fn file_card(case: &PendingCase<'_>) -> PendingCard {
     let PendingCase { req, item, content } = *case;
     let file = content.steps.iter().find_map(|step| step.file.clone()).unwrap_or_default();
     let size = plantao_messages::format_size(Lang::PtBr, file.bytes);
-    let mut own = ConflictSide {
-        texts: Vec::from_iter(Some(file.remarks.clone()).filter(|remarks| !remarks.is_empty())),
-        details: vec![
-            booking_history::join_parts(&[&file.name, &words::translate_audit_key(&file.kind), &size]),
-            case.byline("salvo"),
-        ],
-        ..case.provisional_side()
-    };
+    let mut own = case.provisional_side();
+    own.texts.extend(Some(file.remarks.clone()).filter(|remarks| !remarks.is_empty()));
+    own.details.push(join_parts(&[&file.name, &words::translate_audit_key(&file.kind), &size]));
+    own.details.push(case.byline("salvo"));
     let request = v1::GetImageRequest { read: Some(LOCAL), image_id: file.id.clone() };
     if item.node_id != req.http.cluster_view.node_id {
         own.details.push("O arquivo só abre no endereço da unidade em que foi salvo.".to_owned());
@@ -188,15 +179,9 @@ pub(super) async fn file_card(case: &PendingCase<'_>) -> PendingCard {
         (false, true) => "Se o paciente assinar um novo termo, um profissional de saúde pode guardar o arquivo.",
         _ => "",
     };
-    PendingCard {
-        title: format!("{file_kind} {whose} ainda está em um só computador"),
-        sides: vec![own],
-        advice: case.reason(),
-        apply: Some((APPLY, "Guardar o arquivo")),
-        discard: Some(discard),
-        hint,
-        ..PendingCard::default()
-    }
+    let title = format!("{file_kind} {whose} ainda está em um só computador");
+    let card = PendingCard::new(title, case.reason(), "Guardar o arquivo");
+    PendingCard { sides: vec![own], discard: Some(discard), hint, ..card }
 }
 
 pub(super) async fn access_card(case: &PendingCase<'_>) -> PendingCard {
@@ -207,14 +192,9 @@ pub(super) async fn access_card(case: &PendingCase<'_>) -> PendingCard {
         caption: "Manter o acesso",
         consequence: "A pessoa continua podendo entrar, também nesta unidade.",
     };
-    PendingCard {
-        title: format!("O acesso de {name} ainda não foi encerrado"),
-        subtitle: case.byline("encerrado"),
-        advice: case.reason(),
-        apply: Some((APPLY, "Encerrar o acesso")),
-        discard: Some(discard),
-        ..PendingCard::default()
-    }
+    let title = format!("O acesso de {name} ainda não foi encerrado");
+    let card = PendingCard::new(title, case.reason(), "Encerrar o acesso");
+    PendingCard { subtitle: case.byline("encerrado"), discard: Some(discard), ..card }
 }
 
 pub(super) fn review_card(case: &PendingCase<'_>) -> PendingCard {
@@ -223,39 +203,25 @@ pub(super) fn review_card(case: &PendingCase<'_>) -> PendingCard {
         count => format!("{count} alterações entraram"),
     };
     let changes = format!("/mudancas?dia={}", case.req.zone.day(case.item.made_ms));
-    PendingCard {
-        title: format!("{} trabalhou sem internet e já não tem esse acesso", case.author()),
-        subtitle: format_period(case),
-        advice: format!("{entered} em nome dessa pessoa. Confira se está tudo certo."),
-        link: case.req.offers_page("/pacientes").then_some((changes, "Ver o que foi feito")),
-        apply: Some((APPLY, "Marcar como revisado")),
-        ..PendingCard::default()
-    }
+    let title = format!("{} trabalhou sem internet e já não tem esse acesso", case.author());
+    let advice = format!("{entered} em nome dessa pessoa. Confira se está tudo certo.");
+    let link = case.req.offers_page("/pacientes").then_some((changes, "Ver o que foi feito"));
+    PendingCard { subtitle: format_period(case), link, ..PendingCard::new(title, advice, "Marcar como revisado") }
 }
 
 pub(super) fn lost_work_card(case: &PendingCase<'_>) -> PendingCard {
-    PendingCard {
-        title: "Parte do trabalho feito sem internet pode ter se perdido".to_owned(),
-        subtitle: format_period(case),
-        advice:
-            "O computador da unidade foi trocado, ou um arquivo dele se danificou. Pergunte à TI se o disco foi salvo, \
-                 e confira com a equipe a agenda e os prontuários desse período. Se a rede foi restaurada de um backup, \
-                 falta também o que foi feito com internet depois dele."
-                .to_owned(),
-        apply: Some((APPLY, "Marcar como conferido")),
-        ..PendingCard::default()
-    }
+    let title = "Parte do trabalho feito sem internet pode ter se perdido".to_owned();
+    let advice = "O computador da unidade foi trocado, ou um arquivo dele se danificou. \
+        Pergunte à TI se o disco foi salvo, e confira com a equipe a agenda e os prontuários desse período. \
+        Se a rede foi restaurada de um backup, falta também o que foi feito com internet depois dele.";
+    PendingCard { subtitle: format_period(case), ..PendingCard::new(title, advice.into(), "Marcar como conferido") }
 }
 
 /// Returns the card for a topic that only a newer release knows.
 pub(super) fn unknown_topic_card(case: &PendingCase<'_>) -> PendingCard {
     let advice = "Peça à TI que atualize esta página.".to_owned();
-    PendingCard {
-        title: "Uma pendência de um tipo novo".to_owned(),
-        subtitle: format_period(case),
-        advice,
-        ..PendingCard::default()
-    }
+    let title = "Uma pendência de um tipo novo".to_owned();
+    PendingCard { title, subtitle: format_period(case), advice, ..PendingCard::default() }
 }
 
 fn format_period(case: &PendingCase<'_>) -> String {
@@ -266,19 +232,15 @@ fn format_period(case: &PendingCase<'_>) -> String {
 fn demographics_conflict_side(who: &v1::Demographics) -> ConflictSide {
     let labelled = |label: &str, value: String| if value.is_empty() { value } else { format!("{label} {value}") };
     let civil_name = if who.name == display_name(who) { String::new() } else { who.name.clone() };
-    let about = booking_history::join_parts(&[
+    let about = join_parts(&[
         &labelled("Nome civil:", civil_name),
         &labelled("Nascimento:", words::birth_date(who)),
         &labelled("CPF", readable::format_cpf(&who.cpf)),
         &who.email,
         &plantao_fhir::readable::describe_death(who).unwrap_or_default(),
     ]);
-    ConflictSide {
-        name: display_name(who).to_owned(),
-        phones: who.phones.clone(),
-        texts: vec![about],
-        ..ConflictSide::default()
-    }
+    let name = display_name(who).to_owned();
+    ConflictSide { name, phones: who.phones.clone(), texts: vec![about], ..ConflictSide::default() }
 }
 
 /// Returns a registration as a side of the card, or `None` if the id is empty or the read fails.
@@ -286,12 +248,9 @@ async fn registration_conflict_side(case: &PendingCase<'_>, id: &Bytes) -> Optio
     if id.is_empty() {
         return None;
     }
-    let patient = patients::read_registration(case.req, id.clone(), 0).await.ok()?;
-    Some(ConflictSide {
-        is_confirmed: true,
-        href: format!("/paciente?id={}", patient.id),
-        ..demographics_conflict_side(&patient.own_demographics())
-    })
+    let patient = read_registration(case.req, id.clone(), 0).await.ok()?;
+    let href = format!("/paciente?id={}", patient.id);
+    Some(ConflictSide { is_confirmed: true, href, ..demographics_conflict_side(&patient.own_demographics()) })
 }
 
 fn record_conflict_side(case: &PendingCase<'_>, response: v1::GetRecordResponse) -> Option<ConflictSide> {
@@ -299,19 +258,11 @@ fn record_conflict_side(case: &PendingCase<'_>, response: v1::GetRecordResponse)
     let state = if head.withdrawn { "Retirado do prontuário" } else { "" };
     let signature =
         format!("salvo {}, por {}", case.format_time(head.written_ms), readable::author_label(&response.author_name));
-    Some(ConflictSide {
-        is_confirmed: true,
-        name: "Como está no prontuário".to_owned(),
-        href: format!("/registro?id={}", id_text(&head.id)),
-        texts: vec![text_of(&RecordSummary::from_document(
-            &head.kind,
-            &response.document,
-            head.authored_ms,
-            &case.req.zone,
-        ))],
-        details: vec![booking_history::join_parts(&[state, &signature, &response.reason])],
-        ..ConflictSide::default()
-    })
+    let summary = RecordSummary::from_document(&head.kind, &response.document, head.authored_ms, &case.req.zone);
+    let href = format!("/registro?id={}", id_text(&head.id));
+    let texts = vec![text_of(&summary)];
+    let details = vec![join_parts(&[state, &signature, &response.reason])];
+    Some(ConflictSide { href, texts, details, ..ConflictSide::confirmed("Como está no prontuário") })
 }
 
 /// Describes one request's text or action. Like the other side, the text omits the record's own time, `authored_ms`.

@@ -3,7 +3,7 @@
 use super::list_people;
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
-use crate::pages::management::unit::list_professionals;
+use crate::pages::shared::directory::list_professionals;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
@@ -11,7 +11,7 @@ use plantao_client::services::roles_of;
 use plantao_client::{Error, Id};
 use plantao_net::identity::ClientRole;
 use plantao_net::normalize::fold_case_and_accents;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, Person};
 
 /// The special values of the field `coluna`, which otherwise holds a professional's id.
 pub(super) const BY_NAME: &str = "nome";
@@ -42,12 +42,12 @@ impl AgendaColumnChoices {
 }
 
 /// Gives an invited professional the column that the form chose. Other roles get none.
-pub(super) async fn link_invitee_to_agenda_column(req: &StaffRequest, person: &v1::Person) -> Result<(), Problem> {
+pub(super) async fn link_invitee_to_agenda_column(req: &StaffRequest, person: &Person) -> Result<(), Problem> {
     let treats = roles_of(person).iter().any(|role| role == ClientRole::Clinician.as_str());
     if !treats || !req.http.fields.has("coluna") {
         return Ok(());
     }
-    if let Some(practitioner_id) = chosen_professional(req, person, &person.name).await? {
+    if let Some(practitioner_id) = chosen_column(req, person, &person.name).await? {
         let request = v1::AmendPersonRequest { person_id: person.id.clone(), practitioner_id, ..Default::default() };
         req.client.amend_person(request).await?;
     }
@@ -55,11 +55,7 @@ pub(super) async fn link_invitee_to_agenda_column(req: &StaffRequest, person: &v
 }
 
 /// Returns the professional that the field `coluna` selects. This may create a new professional called `name`.
-pub(super) async fn chosen_professional(
-    req: &StaffRequest,
-    person: &v1::Person,
-    name: &str,
-) -> Result<Option<Bytes>, Problem> {
+pub(super) async fn chosen_column(req: &StaffRequest, person: &Person, name: &str) -> Result<Option<Bytes>, Problem> {
     match req.http.fields.get("coluna") {
         NONE => Ok(None),
         BY_NAME => find_or_add_professional(req, person, name).await.map(Some),
@@ -67,15 +63,13 @@ pub(super) async fn chosen_professional(
     }
 }
 
-async fn find_or_add_professional(req: &StaffRequest, person: &v1::Person, name: &str) -> Result<Bytes, Problem> {
+async fn find_or_add_professional(req: &StaffRequest, person: &Person, name: &str) -> Result<Bytes, Problem> {
     let works_in = |unit: &Bytes| person.unit_ids.is_empty() || person.unit_ids.contains(unit);
     let people = list_people(req).await?;
     let is_taken = |id: &Bytes| people.iter().any(|other| other.id != person.id && other.practitioner_id == *id);
+    let is_namesake = |one: &v1::Practitioner| fold_case_and_accents(&one.name) == fold_case_and_accents(name);
     let is_own = |one: &v1::Practitioner| {
-        one.retired_ms == 0
-            && works_in(&one.unit_id)
-            && fold_case_and_accents(&one.name) == fold_case_and_accents(name)
-            && !is_taken(&one.id)
+        one.retired_ms == 0 && works_in(&one.unit_id) && is_namesake(one) && !is_taken(&one.id)
     };
     if let Some(own) = list_professionals(req).await?.into_iter().find(is_own) {
         return Ok(own.id);
@@ -84,14 +78,8 @@ async fn find_or_add_professional(req: &StaffRequest, person: &v1::Person, name:
     let home =
         units.find(|unit| unit.retired_ms == 0 && works_in(&unit.id)).ok_or_else(|| Problem::bad_field("coluna"))?;
     let id = Id::random().map_err(Error::Randomness)?.to_wire();
-    let practitioner = Some(v1::Practitioner {
-        id: id.clone(),
-        unit_id: home.id.clone(),
-        name: name.to_owned(),
-        ..Default::default()
-    });
-    req.client_in_unit(home)?
-        .register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner })
-        .await?;
+    let entry = v1::Practitioner { id: id.clone(), unit_id: home.id.clone(), name: name.into(), ..Default::default() };
+    let request = v1::RegisterPractitionerRequest { header: None, practitioner: Some(entry) };
+    req.client_in_unit(home)?.register_practitioner(request).await?;
     Ok(id)
 }

@@ -1,24 +1,17 @@
 //! The roles and units of a person, in a form and in words.
 
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{Problem, refuse_if};
 use crate::pages::shared::words;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::Id;
 use plantao_client::services::roles_of;
 use plantao_net::identity::ClientRole;
+use plantao_net::identity::ClientRole::{Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
 use plantao_proto::public::v1;
 
-const ROLES: [ClientRole; 7] = [
-    ClientRole::Reception,
-    ClientRole::Clinician,
-    ClientRole::Finance,
-    ClientRole::Manager,
-    ClientRole::Dpo,
-    ClientRole::Auditor,
-    ClientRole::Operator,
-];
+const ROLES: [ClientRole; 7] = [Reception, Clinician, Finance, Manager, Dpo, Auditor, Operator];
 
 struct Checkbox {
     value: String,
@@ -52,9 +45,7 @@ impl DutiesForm {
 
 pub(super) fn duties_from_form(fields: &FormFields) -> Result<v1::Duties, Problem> {
     let roles: Vec<String> = fields.get_all("perfil").map(str::to_owned).collect();
-    if roles.is_empty() {
-        return Err(Problem::invalid("Marque pelo menos um perfil."));
-    }
+    refuse_if(roles.is_empty(), "Marque pelo menos um perfil.")?;
     let unit_ids: Result<_, _> = fields.get_all("unidades").map(|id| id.parse().map(Id::to_wire)).collect();
     Ok(v1::Duties { roles, unit_ids: unit_ids.map_err(|_| Problem::bad_field("unidades"))? })
 }

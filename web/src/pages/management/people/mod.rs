@@ -4,13 +4,12 @@ mod column;
 mod duties;
 pub(crate) mod person;
 
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
-use crate::pages::shared::patients;
-use crate::session::staff_request::StaffRequest;
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, refuse_if};
+use crate::pages::shared::patients::read_patient;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
-use axum::http::StatusCode;
 use column::AgendaColumnChoices;
 use duties::DutiesForm;
 use plantao_client::services::{InvitedPerson, LOCAL};
@@ -27,7 +26,6 @@ const EMERGENCIES_MAX: usize = 20;
 #[template(path = "people.html")]
 struct PeoplePage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     people: Vec<v1::Person>,
     ended: Vec<v1::Person>,
     /// The emergency accesses to review, each with the patient's name.
@@ -59,9 +57,8 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let programs = req.client.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await.unwrap_or_default();
     let exposed_programs =
         programs.programs.into_iter().filter(|one| one.needs_new_secret).map(|one| one.name).collect();
-    let emergencies = Vec::new();
-    let invitation = None;
-    let mut page = PeoplePage { req: &req, fields, people, ended, emergencies, exposed, exposed_programs, invitation };
+    let mut page =
+        PeoplePage { req: &req, people, ended, emergencies: vec![], exposed, exposed_programs, invitation: None };
     if may_manage(&req) {
         let usual = v1::Duties { roles: Vec::new(), unit_ids: vec![req.unit.id.clone()] };
         let duties = if fields.has("usuario") { duties::duties_from_form(fields).unwrap_or(usual) } else { usual };
@@ -72,9 +69,8 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
         let mut open = req.client.list_emergencies(v1::ListEmergenciesRequest { read: Some(LOCAL) }).await?.emergencies;
         open.retain(|one| !one.reviewed);
         for one in open.into_iter().take(EMERGENCIES_MAX) {
-            let name = patients::read_patient(&req, one.patient_id.clone())
-                .await
-                .map_or_else(|_| id_text(&one.patient_id), |patient| patient.name);
+            let patient = read_patient(&req, one.patient_id.clone()).await;
+            let name = patient.map_or_else(|_| id_text(&one.patient_id), |patient| patient.name);
             page.emergencies.push((one, name));
         }
     }
@@ -89,10 +85,7 @@ pub(crate) async fn change(req: StaffRequest) -> PageResult {
         "encerrar" => req.run_change(apply_people_action(&req)).await,
         _ => req.run_majority_change(apply_people_action(&req)).await,
     };
-    match answer {
-        Err(problem) => list(req.with_problem(problem)).await,
-        done => done,
-    }
+    answer.or_show(req, list).await
 }
 
 async fn list_people(req: &StaffRequest) -> Result<Vec<v1::Person>, Error> {
@@ -122,11 +115,8 @@ async fn invite(req: &StaffRequest) -> PageResult {
     // Inviting a former login would reactivate that person, and give the newcomer the authorship of all that they wrote.
     let people = list_people(req).await?;
     if let Some(former) = people.iter().find(|one| one.login == login && one.state() == PersonState::Ended) {
-        return Err(Problem::new(
-            StatusCode::UNPROCESSABLE_ENTITY,
-            &format!("Este usuário já foi de {}.", former.name),
-            "Se é a mesma pessoa, abra o nome dela em “Quem já saiu”. Se é outra, escolha outro usuário.",
-        ));
+        let fix = "Se é a mesma pessoa, abra o nome dela em “Quem já saiu”. Se é outra, escolha outro usuário.";
+        return Err(Problem::refused(&format!("Este usuário já foi de {}.", former.name), fix));
     }
     let v1::Duties { roles: mut other_roles, mut unit_ids } = duties::duties_from_form(fields)?;
     // The form comes with a unit ticked, and an officer of one unit would give patients partial answers.
@@ -141,10 +131,8 @@ async fn invite(req: &StaffRequest) -> PageResult {
     })?;
     // The invitation link is shown only once, so it must appear even if linking the column fails.
     let column_problem = column::link_invitee_to_agenda_column(req, &invited.person).await.err();
-    req.page(
-        "Pessoas",
-        &InvitationLinkPage { column_problem, ..InvitationLinkPage::new(req, &invited.person, &invited.token) },
-    )
+    let page = InvitationLinkPage::new(req, &invited.person, &invited.token);
+    req.page("Pessoas", &InvitationLinkPage { column_problem, ..page })
 }
 
 async fn reset_account(req: &StaffRequest) -> PageResult {
@@ -160,9 +148,7 @@ async fn change_person(req: &StaffRequest, person_id: Bytes, change: PersonChang
 /// Confirms the ticked people after a restore, which also counts as their review.
 async fn readmit_people(req: &StaffRequest) -> Result<String, Problem> {
     let ticked = Vec::from_iter(req.http.fields.get_all("pessoa"));
-    if ticked.is_empty() {
-        return Err(Problem::invalid("Marque quem ainda trabalha na clínica."));
-    }
+    refuse_if(ticked.is_empty(), "Marque quem ainda trabalha na clínica.")?;
     let is_ticked = |person: &v1::Person| person.awaits_readmission && ticked.contains(&id_text(&person.id).as_str());
     for person in list_people(req).await?.into_iter().filter(is_ticked) {
         change_person(req, person.id.clone(), PersonChange::Confirm).await?;
@@ -210,9 +196,7 @@ impl PeoplePage<'_> {
     }
 
     fn may_readmit(&self) -> bool {
-        self.req.has_role(ClientRole::Manager)
-            && self.req.works_fully()
-            && self.people.iter().any(|person| person.awaits_readmission)
+        self.req.can_decide_as(ClientRole::Manager) && self.people.iter().any(|person| person.awaits_readmission)
     }
 
     fn lists_exposed(&self) -> bool {

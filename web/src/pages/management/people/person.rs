@@ -5,7 +5,7 @@ use super::duties::{self, DutiesForm};
 use super::{InvitationLinkPage, list_people, may_end_access, may_manage, state_badge};
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::response::IntoResponse as _;
 use plantao_client::services::AmendedPerson;
@@ -57,10 +57,7 @@ pub(in crate::pages) async fn form(req: StaffRequest) -> PageResult {
 }
 
 pub(in crate::pages) async fn save(req: StaffRequest) -> PageResult {
-    match amend_person(&req).await {
-        Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
-    }
+    amend_person(&req).await.or_show(req, form).await
 }
 
 async fn find_person(req: &StaffRequest) -> Result<v1::Person, Problem> {
@@ -79,7 +76,7 @@ async fn amend_person(req: &StaffRequest) -> PageResult {
         "nome" if !fields.has("nome") => return Err(Problem::bad_field("nome")),
         "nome" => {
             fields.get("nome").clone_into(&mut request.name);
-            match column::chosen_professional(req, &stored, fields.get("nome")).await? {
+            match column::chosen_column(req, &stored, fields.get("nome")).await? {
                 Some(id) => request.practitioner_id = id,
                 None => request.without_practitioner = true,
             }
@@ -88,10 +85,8 @@ async fn amend_person(req: &StaffRequest) -> PageResult {
     }
     let AmendedPerson { person, token } = req.client.amend_with_invitation(&stored, request).await?;
     if let Some(token) = token {
-        return req.page(
-            "Pessoas",
-            &InvitationLinkPage { is_promotion: true, ..InvitationLinkPage::new(req, &person, &token) },
-        );
+        let page = InvitationLinkPage { is_promotion: true, ..InvitationLinkPage::new(req, &person, &token) };
+        return req.page("Pessoas", &page);
     }
     // Do not say "saved" while the new roles await a second person's confirmation.
     let waits = fields.get("acao") == "perfis" && person.proposed.is_some();

@@ -2,14 +2,12 @@
 
 use super::{read_entry_rows, show};
 use crate::common::fields::id_text;
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::common::time;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use axum::body::Bytes;
-use axum::http::StatusCode;
-use futures_util::TryStreamExt as _;
-use plantao_client::services::{LINEARIZABLE, LOCAL};
-use plantao_client::{Error, WriteConfirmation, id_for_label};
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::{WriteConfirmation, id_for_label};
 use plantao_net::id::LabelKind;
 use plantao_net::identity::{Slug, WHOLE_CLUSTER};
 use plantao_net::normalize::fold_case_and_accents;
@@ -23,16 +21,7 @@ const END_OF_TIME_MS: i64 = 253_402_300_799_000;
 const BOOKINGS_SHOWN_MAX: usize = 5;
 
 pub(crate) async fn change(req: StaffRequest) -> PageResult {
-    match req.run_majority_change(apply_unit_action(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
-}
-
-/// The professionals of all units.
-pub(crate) async fn list_professionals(req: &StaffRequest) -> Result<Vec<v1::Practitioner>, Error> {
-    let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
-    req.client.practitioners(request).try_collect().await
+    req.run_majority_change(apply_unit_action(&req)).await.or_show(req, show).await
 }
 
 async fn apply_unit_action(req: &StaffRequest) -> Result<String, Problem> {
@@ -71,7 +60,7 @@ async fn add_entry(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
     };
     if was_new_content_ignored(&written) {
         let what = "Este formulário já tinha sido enviado, com outro nome.";
-        return Err(Problem::new(StatusCode::CONFLICT, what, "Clique em Unidade, no alto da página, e tente de novo."));
+        return Err(Problem::conflict(what, "Clique em Unidade, no alto da página, e tente de novo."));
     }
     Ok(())
 }
@@ -80,11 +69,8 @@ async fn add_entry(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
 async fn add_unit(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let slug = fields.get("sigla").to_lowercase();
-    if slug == WHOLE_CLUSTER || slug.parse::<Slug>().is_err() {
-        return Err(Problem::invalid(
-            "O nome curto aceita até 32 letras sem acento, números e hifens, e não pode ser “rede”.",
-        ));
-    }
+    let is_wrong = slug == WHOLE_CLUSTER || slug.parse::<Slug>().is_err();
+    refuse_if(is_wrong, "O nome curto aceita até 32 letras sem acento, números e hifens, e não pode ser “rede”.")?;
     let id = id_for_label(LabelKind::Unit, &slug).to_wire();
     let client = req.client_for_all_units()?;
     let name = unique_name_from_form(req, EntryKind::Unit, &id).await?;
@@ -127,18 +113,14 @@ async fn retire_entry(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem
 
 /// Lists the times of the bookings that prevent a retirement, as far as this person may see them.
 async fn describe_future_bookings(req: &StaffRequest, kind: EntryKind, id: Bytes) -> Option<String> {
-    let of = match kind {
+    let of = Some(match kind {
         EntryKind::Practitioner => Of::PractitionerId(id),
         EntryKind::Room => Of::RoomId(id),
         EntryKind::Unit | EntryKind::Unspecified => Of::UnitId(id),
-    };
-    let request = v1::ListAppointmentsRequest {
-        read: Some(LINEARIZABLE),
-        of: Some(of),
-        from_ms: time::now_ms(),
-        to_ms: END_OF_TIME_MS,
-        page: None,
-    };
+    });
+    let from_ms = time::now_ms();
+    let request =
+        v1::ListAppointmentsRequest { read: Some(LINEARIZABLE), of, from_ms, to_ms: END_OF_TIME_MS, page: None };
     let bookings = req.client.list_appointments(request).await.ok()?.appointments;
     let open =
         bookings.iter().filter(|one| matches!(one.state(), AppointmentState::Booked | AppointmentState::Arrived));
@@ -156,9 +138,8 @@ async fn unique_name_from_form(req: &StaffRequest, kind: EntryKind, id: &[u8]) -
     if name.is_empty() {
         return Err(Problem::bad_field("nome"));
     }
-    let is_namesake = |other: &str| {
-        fold_case_and_accents(other).split_whitespace().eq(fold_case_and_accents(name).split_whitespace())
-    };
+    let folded = fold_case_and_accents(name);
+    let is_namesake = |other: &str| fold_case_and_accents(other).split_whitespace().eq(folded.split_whitespace());
     let is_taken = if kind == EntryKind::Unit {
         req.units.iter().any(|unit| unit.id != id && unit.retired_ms == 0 && is_namesake(&unit.name))
     } else {

@@ -2,10 +2,10 @@
 
 pub(crate) mod change;
 
-pub(crate) use change::{change, list_professionals};
+pub(crate) use change::change;
 
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use futures_util::TryStreamExt as _;
@@ -44,15 +44,12 @@ struct EntrySection {
 #[template(path = "unit.html")]
 struct UnitPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     sections: [EntrySection; 2],
     can_write: bool,
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    if !req.has_any_role(&[ClientRole::Manager, ClientRole::Operator]) {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.has_any_role(&[ClientRole::Manager, ClientRole::Operator]))?;
     req.http.fields.suggest_new_id()?;
     let sections = [
         EntrySection {
@@ -71,7 +68,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         },
     ];
     let can_write = req.works_fully();
-    req.page("Unidade", &UnitPage { req: &req, fields: &req.http.fields, sections, can_write })
+    req.page("Unidade", &UnitPage { req: &req, sections, can_write })
 }
 
 /// Returns the unit's professionals or rooms by name, with the retired ones last.
@@ -94,25 +91,25 @@ async fn read_entry_rows(req: &StaffRequest, kind: EntryKind) -> Result<Vec<Entr
 impl UnitPage<'_> {
     /// Whether the problem above the page is about this form.
     fn was_sent(&self, action: &str, kind: &str) -> bool {
-        self.fields.get("acao") == action && self.fields.get("tipo") == kind
+        self.req.http.fields.get("acao") == action && self.req.http.fields.get("tipo") == kind
     }
 
     /// Returns the name that was typed into a refused form for a new entry of this kind.
     fn typed_name(&self, kind: &str) -> &str {
-        if self.was_sent("adicionar", kind) { self.fields.get("nome") } else { "" }
+        if self.was_sent("adicionar", kind) { self.req.http.fields.get("nome") } else { "" }
     }
 
     fn shown_name<'a>(&'a self, id: &str, stored: &'a str) -> &'a str {
-        let is_typed = self.fields.get("id") == id && self.fields.has("nome");
-        if is_typed { self.fields.get("nome") } else { stored }
+        let is_typed = self.req.http.fields.get("id") == id && self.req.http.fields.has("nome");
+        if is_typed { self.req.http.fields.get("nome") } else { stored }
     }
 
     fn is_open(&self, id: &str) -> bool {
-        self.fields.get("id") == id
+        self.req.http.fields.get("id") == id
     }
 
     fn retirement_date(&self, retired_ms: &i64) -> String {
-        self.req.zone.day(*retired_ms).strftime("%d/%m/%Y").to_string()
+        self.req.zone.date(*retired_ms)
     }
 
     fn zone(&self) -> &str {

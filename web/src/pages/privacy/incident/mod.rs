@@ -9,10 +9,10 @@ use super::{
     actors, acts_as_officer, alerts, change_as_officer, check_role, csv_response, export_permit, freshest_read_options,
     incidents, privacy_problem, render_page,
 };
-use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::{PageResult, Problem};
+use crate::common::fields::id_text;
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::common::time;
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use data_encoding::BASE64;
 use plantao_client::services::LOCAL;
@@ -29,7 +29,6 @@ const LOOK_BACK_MS: i64 = 24 * 60 * 60 * 1_000;
 #[template(path = "privacy/incident.html")]
 struct IncidentPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     incident: v1::Incident,
     answer: v1::GetIncidentResponse,
     actors: Vec<v1::KnownActor>,
@@ -67,37 +66,26 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
         let lost = theft::fetch_lost_server_locks(&req.client, theft).await;
         findings = theft::theft_findings(Lang::PtBr, theft, lost.as_deref(), &|ms| req.zone.date_time(ms));
     }
-    let file =
-        IncidentPage { req: &req, fields: &req.http.fields, incident, answer, actors, places, findings, is_officer };
+    let file = IncidentPage { req: &req, incident, answer, actors, places, findings, is_officer };
     render_page(&req, incidents::PATH, &file)
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, write::add_entry(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    change_as_officer(&req, write::add_entry(&req)).await.or_show(req, show).await
 }
 
 /// Downloads the contacts of the affected patients.
 pub(super) async fn download_affected_contacts(req: StaffRequest) -> PageResult {
     let download = async {
-        if !may_list_patients(&req) {
-            return Err(Problem::denied());
-        }
+        deny_unless(may_list_patients(&req))?;
         req.require_majority()?;
         let number = req.http.fields.parsed("id")?;
         let _permit = export_permit(&req).await?;
-        let patients =
-            plantao_privacy::list_affected_patients(&req.client_for_all_units()?.with_scan_timeouts(), number)
-                .await
-                .map_err(privacy_problem)?;
+        let client = req.client_for_all_units()?.with_scan_timeouts();
+        let patients = plantao_privacy::list_affected_patients(&client, number).await.map_err(privacy_problem)?;
         Ok(csv_response(&req, &format!("afetados-{number}"), spreadsheets::affected_patients_csv(&patients)))
     };
-    match download.await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    download.await.or_show(req, show).await
 }
 
 fn may_list_patients(req: &StaffRequest) -> bool {
@@ -148,12 +136,12 @@ impl IncidentPage<'_> {
 
     /// Whether the form for `action` is being shown again after a refusal.
     fn was_sent(&self, action: &str) -> bool {
-        self.fields.get("acao") == action
+        self.req.http.fields.get("acao") == action
     }
 
     /// Returns the refused text only for the form that sent it, because several forms have the field `texto`.
     fn text_of(&self, action: &str) -> &str {
-        if self.was_sent(action) { self.fields.get("texto") } else { "" }
+        if self.was_sent(action) { self.req.http.fields.get("texto") } else { "" }
     }
 
     fn next_step(&self) -> String {
@@ -225,7 +213,7 @@ impl IncidentPage<'_> {
             let value = id_text(&actor.id);
             let about = if actor.program { "programa" } else { &actor.login };
             let caption = format!("{} ({about}{})", actor.name, if actor.ended { ", encerrado" } else { "" });
-            FormOption { is_chosen: self.fields.get_all("quem").any(|id| id == value), value, caption }
+            FormOption { is_chosen: self.req.http.fields.get_all("quem").any(|id| id == value), value, caption }
         };
         let mut all: Vec<FormOption> = self.actors.iter().map(choice).collect();
         all.sort_by_key(|one| !one.is_chosen);
@@ -233,7 +221,7 @@ impl IncidentPage<'_> {
     }
 
     fn phases(&self) -> Vec<FormOption> {
-        let chosen = self.fields.get("fase").parse().unwrap_or(self.incident.phase);
+        let chosen = self.req.http.fields.get("fase").parse().unwrap_or(self.incident.phase);
         let choice = |phase: v1::IncidentPhase| FormOption {
             value: i32::from(phase).to_string(),
             caption: format!("{}: {}", words::phase_label(phase), words::incident_stage_hint(phase)),
@@ -256,11 +244,8 @@ impl IncidentPage<'_> {
         ];
         let choice = |(decision, _): (IncidentDecision, bool)| {
             let value = i32::from(decision).to_string();
-            FormOption {
-                is_chosen: self.fields.get("decisao") == value,
-                value,
-                caption: words::decision_label(decision).to_owned(),
-            }
+            let is_chosen = self.req.http.fields.get("decisao") == value;
+            FormOption { value, caption: words::decision_label(decision).to_owned(), is_chosen }
         };
         all.into_iter().filter(|(_, can_follow)| *can_follow).map(choice).collect()
     }
@@ -273,12 +258,8 @@ impl IncidentPage<'_> {
             ("a declaração", "declaracao", &self.answer.declaration_draft),
         ];
         let written = all.into_iter().filter(|(.., text)| !text.is_empty());
-        let number = self.incident.number;
-        written
-            .map(|(whom, name, text)| {
-                (whom, format!("incidente-{number}-{name}.txt"), text.as_str(), BASE64.encode(text.as_bytes()))
-            })
-            .collect()
+        let file_name = |name| format!("incidente-{}-{name}.txt", self.incident.number);
+        written.map(|(whom, name, text)| (whom, file_name(name), &text[..], BASE64.encode(text.as_bytes()))).collect()
     }
 
     fn entry_rows(&self) -> Vec<words::EntryRow<'_>> {

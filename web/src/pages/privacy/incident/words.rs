@@ -3,6 +3,7 @@
 use crate::common::fields::id_text;
 use crate::common::time::Zone;
 use crate::pages::privacy::words::pluralize;
+use axum::body::Bytes;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase};
 
@@ -73,19 +74,12 @@ pub(super) const fn decision_label(decision: IncidentDecision) -> &'static str {
 pub(super) fn describe_scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::IncidentScope) -> String {
     let last = zone.date_time(scope.to_ms - 1);
     if !scope.lost_place.is_empty() {
-        let keys = if scope.keys_lost {
-            "As chaves do computador ou a chave de recuperação podem ter ido junto"
-        } else {
-            "As chaves não foram junto"
-        };
+        let lost = "As chaves do computador ou a chave de recuperação podem ter ido junto";
+        let keys = if scope.keys_lost { lost } else { "As chaves não foram junto" };
         return format!("Os pacientes cadastrados até {last}, pela perda de “{}”. {keys}.", scope.lost_place);
     }
-    let name = |id: &axum::body::Bytes| {
-        actors
-            .iter()
-            .find(|actor| actor.id == id)
-            .map_or_else(|| format!("código {}", id_text(id)), |actor| actor.name.clone())
-    };
+    let actor = |id: &[u8]| actors.iter().find(|actor| actor.id == id);
+    let name = |id: &Bytes| actor(id).map_or_else(|| format!("código {}", id_text(id)), |actor| actor.name.clone());
     let names: Vec<String> = scope.actor_ids.iter().map(name).collect();
     format!("Os pacientes vistos ou alterados por {}, de {} a {last}.", names.join(", "), zone.date_time(scope.from_ms))
 }

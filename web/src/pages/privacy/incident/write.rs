@@ -1,6 +1,6 @@
 //! The forms of an incident's file. Each adds one entry.
 
-use crate::common::problem::Problem;
+use crate::common::problem::{Problem, refuse_if};
 use crate::common::time;
 use crate::pages::privacy::incidents;
 use crate::pages::privacy::{
@@ -26,9 +26,8 @@ pub(super) async fn add_entry(req: &StaffRequest) -> Result<String, Problem> {
         "perda" => (2, Step::Scope(theft_scope_from_form(req)?), String::new()),
         "decidir" => {
             let decision = fields.parsed("decisao").map_err(|_| Problem::invalid("Marque o que foi feito."))?;
-            if decision == i32::from(IncidentDecision::NoNotice) && !fields.has("texto") {
-                return Err(Problem::invalid("Escreva em Detalhes por que não há risco relevante."));
-            }
+            let needs_reason = decision == i32::from(IncidentDecision::NoNotice);
+            refuse_if(needs_reason && !fields.has("texto"), "Escreva em Detalhes por que não há risco relevante.")?;
             (3, Step::Decision(decision), text("Detalhes", 0)?)
         }
         "corrigir" => (4, Step::KnownMs(past_time_from_form(req, "quando")?), text("Motivo da correção", 1)?),
@@ -55,16 +54,13 @@ fn actor_scope_from_form(req: &StaffRequest) -> Result<v1::IncidentScope, Proble
     }
     let from_ms = past_time_from_form(req, "de")?;
     let to_ms = scope_end_ms(req, "ate")?;
-    if to_ms <= from_ms {
-        return Err(Problem::invalid("O período termina antes de começar."));
-    }
+    refuse_if(to_ms <= from_ms, "O período termina antes de começar.")?;
     Ok(v1::IncidentScope { actor_ids, from_ms, to_ms, ..Default::default() })
 }
 
 fn theft_scope_from_form(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
-    let fields = &req.http.fields;
-    let lost_place = check_text_length(fields.get("lugar"), "O que foi perdido", 1..=100)?;
-    let keys_lost = match fields.get("chaves") {
+    let lost_place = check_text_length(req.http.fields.get("lugar"), "O que foi perdido", 1..=100)?;
+    let keys_lost = match req.http.fields.get("chaves") {
         "sim" => true,
         "nao" => false,
         _ => return Err(Problem::invalid("Responda se as chaves foram junto.")),

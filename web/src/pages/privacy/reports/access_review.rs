@@ -1,6 +1,5 @@
 //! *Revisão de acessos*: lists who has access, lets the reviewer sign that list, and shows the reviews of earlier quarters.
 
-use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::actors::ActorList;
 use crate::pages::privacy::proof::SignedFiles;
@@ -8,7 +7,7 @@ use crate::pages::privacy::{
     check_acknowledged, check_role, check_text_length, freshest_read_options, privacy_problem, render_page,
     run_privacy_change, words,
 };
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use plantao_proto::public::v1;
 
@@ -18,7 +17,6 @@ pub(crate) const PATH: &str = "/privacidade/revisao";
 #[template(path = "privacy/review.html")]
 struct CurrentAccessPage<'a> {
     req: &'a StaffRequest,
-    fields: &'a FormFields,
     actors: ActorList,
     /// The number of people whose individual review on *Pessoas* is due.
     unreviewed: usize,
@@ -43,8 +41,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     let Some(review) = answer.review else {
         req.http.fields.suggest_new_id()?;
         let unreviewed = answer.actors.iter().filter(|one| one.unreviewed).count();
-        let today =
-            CurrentAccessPage { req: &req, fields: &req.http.fields, actors, unreviewed, reviews: answer.reviews };
+        let today = CurrentAccessPage { req: &req, actors, unreviewed, reviews: answer.reviews };
         return render_page(&req, PATH, &today);
     };
     let mut facts = vec![("Assinada por", review.signed_by), ("Assinada em", req.zone.date_time(review.signed_ms))];
@@ -54,17 +51,13 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match run_privacy_change(&req, sign_review(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    run_privacy_change(&req, sign_review(&req)).await.or_show(req, show).await
 }
 
 async fn sign_review(req: &StaffRequest) -> Result<String, Problem> {
     check_acknowledged(req)?;
-    let fields = &req.http.fields;
-    let remarks = check_text_length(fields.get("observacoes"), "Observações", 0..=500)?;
-    let request = v1::SignAccessReviewRequest { header: None, id: fields.id("novo")?, remarks };
+    let remarks = check_text_length(req.http.fields.get("observacoes"), "Observações", 0..=500)?;
+    let request = v1::SignAccessReviewRequest { header: None, id: req.http.fields.id("novo")?, remarks };
     let written = req.client.sign_access_review(request).await.map_err(privacy_problem)?;
     Ok(format!("{PATH}?id={}", written.version))
 }

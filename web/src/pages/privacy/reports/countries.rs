@@ -1,10 +1,9 @@
 //! *Países*: where each server and backup is, and the legal basis for each country other than Brazil (LGPD art. 33).
 
-use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time::Zone;
 use crate::pages::privacy::{acts_as_officer, change_as_officer, check_role, privacy_problem, render_page, words};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
@@ -20,7 +19,7 @@ const NODE_PREFIX: &str = "no-";
 #[derive(Template)]
 #[template(path = "privacy/countries.html")]
 struct CountriesPage<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     lines: Vec<CountryRow>,
     bases: Vec<v1::TransferBasis>,
     is_officer: bool,
@@ -43,14 +42,11 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
         req.client.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?;
     let lines = answer.places.iter().map(|place| country_row(&req.zone, place)).collect();
     let is_officer = acts_as_officer(&req);
-    render_page(&req, PATH, &CountriesPage { fields: &req.http.fields, lines, bases: answer.bases, is_officer })
+    render_page(&req, PATH, &CountriesPage { req: &req, lines, bases: answer.bases, is_officer })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, save_country_or_basis(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    change_as_officer(&req, save_country_or_basis(&req)).await.or_show(req, show).await
 }
 
 async fn save_country_or_basis(req: &StaffRequest) -> Result<String, Problem> {
@@ -115,14 +111,8 @@ pub(crate) fn country_row(zone: &Zone, place: &v1::Residence) -> CountryRow {
     let mut about = vec![kind.to_owned()];
     about.extend(is_confirmed.then(|| format!("confirmado em {}", zone.date(place.confirmed_ms))));
     about.extend((!place.basis.is_empty()).then(|| place.basis.clone()));
-    CountryRow {
-        name: place.name.clone(),
-        about: about.join(" · "),
-        state,
-        key,
-        country: place.country.clone(),
-        is_confirmed,
-    }
+    let about = about.join(" · ");
+    CountryRow { name: place.name.clone(), about, state, key, country: place.country.clone(), is_confirmed }
 }
 
 impl CountriesPage<'_> {
@@ -133,6 +123,6 @@ impl CountriesPage<'_> {
     /// Returns the value typed for this location in a refused form, or else its country. Nothing is suggested for a copy, because
     /// the officer has to ask where it is.
     fn country_input<'a>(&'a self, line: &'a CountryRow) -> &'a str {
-        if self.fields.get("lugar") == line.key { self.fields.get("pais") } else { &line.country }
+        if self.req.http.fields.get("lugar") == line.key { self.req.http.fields.get("pais") } else { &line.country }
     }
 }

@@ -68,11 +68,10 @@ fn lock_style_and_texts(computer: &v1::ComputerLock) -> (&'static str, String, S
 fn data_class_row(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> DataClassRow {
     let stated = statements.iter().find(|one| one.class == known.class).cloned().unwrap_or_default();
     let or_none = |text: String| if text.is_empty() { "Nenhum".to_owned() } else { text };
-    let of_terms = if known.term_roles.is_empty() {
-        String::new()
-    } else {
-        format!(". Só os termos assinados: {}", format_roles(&known.term_roles))
-    };
+    let mut readers = or_none(format_roles(&known.roles));
+    if !known.term_roles.is_empty() {
+        readers += &format!(". Só os termos assinados: {}", format_roles(&known.term_roles));
+    }
     let (name, one, many) = data_class_names(known.class());
     DataClassRow {
         name,
@@ -81,7 +80,7 @@ fn data_class_row(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> 
             ("Finalidade", stated.purpose),
             ("Base legal", stated.legal_basis),
             ("Responsável", stated.owner),
-            ("Perfis que leem", or_none(format_roles(&known.roles)) + &of_terms),
+            ("Perfis que leem", readers),
             ("Programas que leem", or_none(known.programs.join(", "))),
             ("Prazo de guarda", known.retention.clone()),
         ],

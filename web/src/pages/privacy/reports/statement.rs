@@ -1,12 +1,11 @@
 //! The form for the part of the inventory that only the clinic knows.
 
 use super::inventory;
-use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::{
     change_as_officer, check_text_length, freshest_read_options, privacy_problem, render_page,
 };
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
@@ -17,7 +16,7 @@ const TEXT_MAX: usize = 500;
 #[derive(Template)]
 #[template(path = "privacy/statement.html")]
 struct DataClassStatementForm<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     /// Each data class's number, which is the suffix of its field names, and its name.
     classes: Vec<(i32, &'static str)>,
 }
@@ -40,14 +39,11 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
             fields.set_if_empty(&format!("{name}{}", one.class), text);
         }
     }
-    render_page(&req, inventory::PATH, &DataClassStatementForm { fields: &req.http.fields, classes })
+    render_page(&req, inventory::PATH, &DataClassStatementForm { req: &req, classes })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, save_statement(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    change_as_officer(&req, save_statement(&req)).await.or_show(req, show).await
 }
 
 async fn read_statement(req: &StaffRequest) -> Result<v1::Statement, Problem> {
@@ -73,15 +69,13 @@ async fn save_statement(req: &StaffRequest) -> Result<String, Problem> {
         take(&mut one.legal_basis, &format!("base{class}"), "Base legal")?;
         take(&mut one.owner, &format!("responsavel{class}"), "Responsável")?;
     }
-    req.client
-        .set_statement(v1::SetStatementRequest { header: None, statement: Some(stated) })
-        .await
-        .map_err(privacy_problem)?;
+    let request = v1::SetStatementRequest { header: None, statement: Some(stated) };
+    req.client.set_statement(request).await.map_err(privacy_problem)?;
     Ok(format!("{}?salvo=1", inventory::PATH))
 }
 
 impl DataClassStatementForm<'_> {
     fn class_field(&self, name: &str, class: &i32) -> &str {
-        self.fields.find(&format!("{name}{class}")).unwrap_or_default()
+        self.req.http.fields.find(&format!("{name}{class}")).unwrap_or_default()
     }
 }

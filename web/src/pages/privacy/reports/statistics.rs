@@ -29,11 +29,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         match read_statistics(&req, year_max).await {
             Ok((_, cells)) if cells.is_empty() => is_empty = true,
             Ok((year, cells)) => {
-                return Ok(csv_response(
-                    &req,
-                    &format!("estatisticas-{year}"),
-                    spreadsheets::statistics_csv(year, &cells),
-                ));
+                let csv = spreadsheets::statistics_csv(year, &cells);
+                return Ok(csv_response(&req, &format!("estatisticas-{year}"), csv));
             }
             Err(problem) => req = req.with_problem(problem),
         }

@@ -4,6 +4,7 @@ use super::patient;
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
+use crate::pages::privacy::acts_as_officer;
 use crate::pages::privacy::staff::StaffNames;
 use crate::pages::privacy::{
     check_acknowledged, check_role, privacy_problem, render_page, requested_page, run_privacy_change, words,
@@ -11,13 +12,12 @@ use crate::pages::privacy::{
 use crate::pages::shared::patient_list;
 use crate::pages::shared::patient_list::PatientList;
 use crate::session::menu::privacy_tasks::{erasure_awaits_person, is_open};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use data_encoding::HEXLOWER;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::ClientRole;
-use plantao_proto::public::v1::{self, ErasureBasis, ErasureStage};
+use plantao_proto::public::v1::{self, Erasure, ErasureBasis, ErasureStage};
 use plantao_text::code;
 
 pub(crate) const LIST_PATH: &str = "/privacidade/eliminacoes";
@@ -27,7 +27,7 @@ const PAGE_SIZE: u32 = 50;
 #[template(path = "privacy/erasures.html")]
 struct ErasuresPage<'a> {
     req: &'a StaffRequest,
-    erasures: Vec<v1::Erasure>,
+    erasures: Vec<Erasure>,
     next: String,
 }
 
@@ -35,7 +35,7 @@ struct ErasuresPage<'a> {
 #[template(path = "privacy/erasure.html")]
 struct ErasurePage<'a> {
     req: &'a StaffRequest,
-    erasure: &'a v1::Erasure,
+    erasure: &'a Erasure,
     staff: &'a StaffNames,
     facts: Vec<(&'static str, String)>,
     lines: Vec<ErasedPatientRow>,
@@ -74,14 +74,11 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match run_privacy_change(&req, confirm_or_cancel(&req)).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    run_privacy_change(&req, confirm_or_cancel(&req)).await.or_show(req, show).await
 }
 
 /// Finds an erasure by number. The node lists the newest first, so the search ends at the first lower number.
-pub(crate) async fn find_erasure(req: &StaffRequest, number: u32) -> Result<v1::Erasure, Problem> {
+pub(crate) async fn find_erasure(req: &StaffRequest, number: u32) -> Result<Erasure, Problem> {
     let mut all = Box::pin(req.client.erasures(v1::ListErasuresRequest { read: Some(LOCAL), page: None }));
     while let Some(one) = all.try_next().await.map_err(privacy_problem)?.filter(|one| one.number >= number) {
         if one.number == number {
@@ -92,11 +89,7 @@ pub(crate) async fn find_erasure(req: &StaffRequest, number: u32) -> Result<v1::
 }
 
 /// Returns the erasure's basis, and the person and time of each step.
-pub(crate) fn erasure_facts(
-    req: &StaffRequest,
-    staff: &StaffNames,
-    erasure: &v1::Erasure,
-) -> Vec<(&'static str, String)> {
+pub(super) fn erasure_facts(req: &StaffRequest, staff: &StaffNames, erasure: &Erasure) -> Vec<(&'static str, String)> {
     let mut facts = vec![
         ("Motivo", words::basis_label(erasure.basis()).to_owned()),
         ("Aberta em", req.zone.date_time(erasure.opened_ms)),
@@ -105,10 +98,8 @@ pub(crate) fn erasure_facts(
         facts.push(("Pedida por", staff.name(&erasure.requested_by)));
     }
     if !erasure.confirmed_by.is_empty() {
-        facts.push((
-            "Confirmada por",
-            format!("{}, em {}", staff.name(&erasure.confirmed_by), req.zone.date_time(erasure.confirmed_ms)),
-        ));
+        let confirmed = req.zone.date_time(erasure.confirmed_ms);
+        facts.push(("Confirmada por", format!("{}, em {confirmed}", staff.name(&erasure.confirmed_by))));
     }
     match erasure.stage() {
         ErasureStage::Erased => facts.push(("Dados eliminados em", req.zone.date_time(erasure.ended_ms))),
@@ -118,7 +109,7 @@ pub(crate) fn erasure_facts(
     facts
 }
 
-async fn patient_rows(req: &StaffRequest, erasure: &v1::Erasure) -> Result<Vec<ErasedPatientRow>, Problem> {
+async fn patient_rows(req: &StaffRequest, erasure: &Erasure) -> Result<Vec<ErasedPatientRow>, Problem> {
     let is_erased = erasure.stage() == ErasureStage::Erased;
     let readable = erasure.patients.iter().filter(|_| !is_erased).map(|one| one.patient_id.clone());
     let patients = PatientList::read(req, readable.collect()).await?;
@@ -155,10 +146,8 @@ async fn confirm_or_cancel(req: &StaffRequest) -> Result<String, Problem> {
         "assumir" if erasure.stage() != ErasureStage::AwaitsOfficer => {}
         "assumir" | "confirmar" => {
             check_acknowledged(req)?;
-            req.client
-                .confirm_erasure(v1::ConfirmErasureRequest { header: None, number })
-                .await
-                .map_err(privacy_problem)?;
+            let request = v1::ConfirmErasureRequest { header: None, number };
+            req.client.confirm_erasure(request).await.map_err(privacy_problem)?;
         }
         "cancelar" if erasure.cancelled_by == me => {}
         "cancelar" => match req.client.cancel_erasure(v1::CancelErasureRequest { header: None, number }).await {
@@ -172,7 +161,7 @@ async fn confirm_or_cancel(req: &StaffRequest) -> Result<String, Problem> {
     Ok(page_href(number))
 }
 
-fn is_doubted(erasure: &v1::Erasure) -> bool {
+fn is_doubted(erasure: &Erasure) -> bool {
     erasure.basis() == ErasureBasis::Doubted && is_open(erasure)
 }
 
@@ -182,9 +171,7 @@ impl ErasurePage<'_> {
     }
 
     fn can_resume(&self) -> bool {
-        self.req.works_fully()
-            && self.req.has_role(ClientRole::Dpo)
-            && self.erasure.stage() == ErasureStage::AwaitsOfficer
+        acts_as_officer(self.req) && self.erasure.stage() == ErasureStage::AwaitsOfficer
     }
 
     fn may_confirm(&self) -> bool {

@@ -1,11 +1,10 @@
 //! *Lista de eliminações*: saving the signed list, and checking it after a restore.
 
-use crate::common::problem::{PageResult, Problem};
+use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::pages::privacy::{
-    acts_as_officer, check_acknowledged, check_role, privacy_problem, refusal_problem, render_page, run_privacy_change,
-    words,
+    acts_as_officer, check_acknowledged, check_role, privacy_problem, render_page, run_privacy_change, words,
 };
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use crate::upload::{self, UnreadBody, Upload};
 use askama::Template;
 use axum::body::Bytes;
@@ -13,7 +12,7 @@ use axum::response::IntoResponse as _;
 use plantao_client::Error;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_net::identity::ClientRole;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, LoadErasureListResponse};
 
 pub(crate) const PATH: &str = "/privacidade/lista";
 /// The largest erasure list that the node accepts.
@@ -25,7 +24,7 @@ struct ErasureListPage<'a> {
     req: &'a StaffRequest,
     privacy: v1::GetPrivacyResponse,
     /// The result of loading the list that was just uploaded.
-    loaded: Option<v1::LoadErasureListResponse>,
+    loaded: Option<LoadErasureListResponse>,
     is_officer: bool,
 }
 
@@ -37,11 +36,8 @@ pub(crate) async fn download(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     // The node of a unit that is cut off may not know the latest erasures.
     req.require_majority()?;
-    let answer = req
-        .client
-        .get_erasure_list(v1::GetErasureListRequest { read: Some(LINEARIZABLE) })
-        .await
-        .map_err(privacy_problem)?;
+    let request = v1::GetErasureListRequest { read: Some(LINEARIZABLE) };
+    let answer = req.client.get_erasure_list(request).await.map_err(privacy_problem)?;
     let disposition = format!("attachment; filename=\"lista-de-eliminacoes-{}.txt\"", req.zone.today());
     let headers = [("content-type", "text/plain; charset=utf-8".to_owned()), ("content-disposition", disposition)];
     Ok((headers, answer.list).into_response())
@@ -53,10 +49,7 @@ pub(crate) async fn confirm_no_newer_erasure_list(req: StaffRequest) -> PageResu
         req.client.load_erasure_list(v1::LoadErasureListRequest::default()).await.map_err(privacy_problem)?;
         Ok(format!("{PATH}?salvo=1"))
     };
-    match run_privacy_change(&req, confirm).await {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    run_privacy_change(&req, confirm).await.or_show(req, show).await
 }
 
 /// Loads an uploaded list. The result is shown in the POST's own response, so that no link can fake a result.
@@ -67,19 +60,14 @@ pub(crate) async fn receive_upload(Upload(mut req, unread): Upload) -> PageResul
     }
 }
 
-async fn show_erasure_list_page(req: StaffRequest, loaded: Option<v1::LoadErasureListResponse>) -> PageResult {
+async fn show_erasure_list_page(req: StaffRequest, loaded: Option<LoadErasureListResponse>) -> PageResult {
     check_role(&req)?;
     let privacy = req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?;
     render_page(&req, PATH, &ErasureListPage { req: &req, privacy, loaded, is_officer: acts_as_officer(&req) })
 }
 
-async fn load_uploaded_list(
-    req: &mut StaffRequest,
-    unread: UnreadBody,
-) -> Result<v1::LoadErasureListResponse, Problem> {
-    if !req.has_role(ClientRole::Dpo) {
-        return Err(Problem::denied());
-    }
+async fn load_uploaded_list(req: &mut StaffRequest, unread: UnreadBody) -> Result<LoadErasureListResponse, Problem> {
+    deny_unless(req.has_role(ClientRole::Dpo))?;
     req.require_majority()?;
     // The rest of the form is a few hundred bytes.
     if upload::announced_bytes(req).is_some_and(|bytes| bytes > FILE_BYTES_MAX + (64 << 10)) {
@@ -109,12 +97,10 @@ async fn load_uploaded_list(
 }
 
 fn invalid_list_problem() -> Problem {
-    refusal_problem(
-        "Este arquivo não é uma lista de eliminações desta rede.",
-        "Nada foi alterado. Escolha o anexo do e-mail, ou o arquivo baixado desta página, sem editá-lo.",
-    )
+    let fix = "Nada foi alterado. Escolha o anexo do e-mail, ou o arquivo baixado desta página, sem editá-lo.";
+    Problem::refused("Este arquivo não é uma lista de eliminações desta rede.", fix)
 }
 
-fn registrations(loaded: &v1::LoadErasureListResponse) -> String {
+fn registrations(loaded: &LoadErasureListResponse) -> String {
     words::pluralize(loaded.patients as usize, "cadastro", "cadastros")
 }

@@ -8,7 +8,7 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, Retention};
 
 pub(crate) const PATH: &str = "/privacidade/vencidos";
 /// The node looks at a limited number of patients in each call, which takes a second or two, and may find nobody.
@@ -43,11 +43,8 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let is_first_page = token.is_empty();
     for _ in 0..CALLS_MAX {
         let page = Some(v1::Page { size: (PEOPLE_MAX - retentions.len()) as u32, token });
-        let answer = req
-            .client
-            .list_expired(v1::ListExpiredRequest { read: Some(LOCAL), page })
-            .await
-            .map_err(privacy_problem)?;
+        let request = v1::ListExpiredRequest { read: Some(LOCAL), page };
+        let answer = req.client.list_expired(request).await.map_err(privacy_problem)?;
         retentions.extend(answer.expired);
         token = answer.next_page_token;
         if token.is_empty() || retentions.len() >= PEOPLE_MAX {
@@ -60,21 +57,17 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     render_page(&req, PATH, &ExpiredRetentionPage { lines, chooses, next: HEXLOWER.encode(&token), is_first_page })
 }
 
-pub(crate) async fn retention_rows(
-    req: &StaffRequest,
-    retentions: &[v1::Retention],
-) -> Result<Vec<RetentionRow>, Problem> {
-    let main = |retention: &v1::Retention| retention.patient_ids.first().cloned().unwrap_or_default();
+pub(super) async fn retention_rows(req: &StaffRequest, retentions: &[Retention]) -> Result<Vec<RetentionRow>, Problem> {
+    let main = |retention: &Retention| retention.patient_ids.first().cloned().unwrap_or_default();
     let patients = PatientList::read(req, retentions.iter().map(main).collect()).await?;
-    let line = |retention: &v1::Retention| {
+    let line = |retention: &Retention| {
         let id = main(retention);
-        let zone = &req.zone;
         let (name, about) = name_and_birth(&patients, &id);
         RetentionRow {
             id: id_text(&id),
             name,
             about,
-            retention: words::last_entry(zone, retention.has_chart, retention.last_entry_ms),
+            retention: words::last_entry(&req.zone, retention.has_chart, retention.last_entry_ms),
             on_hold: retention.on_hold,
             erasure: retention.erasure,
         }

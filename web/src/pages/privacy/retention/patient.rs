@@ -2,25 +2,24 @@
 
 use super::holds;
 use super::holds::HoldRow;
-use crate::common::fields::{FormFields, id_text};
+use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::privacy::staff::StaffNames;
 use crate::pages::privacy::{
-    acts_as_officer, change_as_officer, check_role, copies, privacy_problem, refusal_problem, render_page,
-    run_privacy_change, words,
+    acts_as_officer, change_as_officer, check_role, copies, privacy_problem, render_page, run_privacy_change, words,
 };
 use crate::pages::shared::patient_list::PatientList;
 use crate::pages::shared::patients::PatientMatches;
 use crate::pages::shared::{patient_list, patients};
-use crate::session::staff_request::StaffRequest;
+use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use axum::body::Bytes;
 use axum::response::IntoResponse as _;
 use plantao_client::Id;
 use plantao_client::services::LOCAL;
 use plantao_net::identity::ClientRole;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, GetRetentionResponse};
 use plantao_text::code;
 
 pub(crate) const PATH: &str = "/privacidade/paciente";
@@ -28,7 +27,7 @@ pub(crate) const PATH: &str = "/privacidade/paciente";
 #[derive(Template)]
 #[template(path = "privacy/search.html")]
 struct PatientSearchPage<'a> {
-    fields: &'a FormFields,
+    req: &'a StaffRequest,
     matches: PatientMatches,
     is_officer: bool,
 }
@@ -45,7 +44,6 @@ struct RetentionPage<'a> {
     /// The reason that the officer typed in a refused form.
     reason: &'a str,
     is_officer: bool,
-    fields: &'a FormFields,
     /// The id and name of each clinician. `None` if this person cannot open a request for a copy.
     clinicians: Option<Vec<(String, String)>>,
 }
@@ -63,10 +61,7 @@ pub(crate) fn page_href(id: &[u8]) -> String {
     format!("{PATH}?id={}", id_text(id))
 }
 
-pub(super) async fn fetch_retention(
-    req: &StaffRequest,
-    patient_id: Bytes,
-) -> Result<v1::GetRetentionResponse, Problem> {
+pub(super) async fn fetch_retention(req: &StaffRequest, patient_id: Bytes) -> Result<GetRetentionResponse, Problem> {
     req.client.get_retention(v1::GetRetentionRequest { read: Some(LOCAL), patient_id }).await.map_err(privacy_problem)
 }
 
@@ -92,12 +87,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     // Errors are ignored, because the rest of this page is useful without the clinicians.
     let clinicians = if is_officer { copies::list_clinicians(&req).await.ok() } else { None };
     let id = id_text(&main);
-    let fields = &req.http.fields;
-    render_page(
-        &req,
-        PATH,
-        &RetentionPage { req: &req, id, name, about, retention: period, holds, reason, is_officer, fields, clinicians },
-    )
+    let page = RetentionPage { req: &req, id, name, about, retention: period, holds, reason, is_officer, clinicians };
+    render_page(&req, PATH, &page)
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
@@ -108,10 +99,7 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
         "copia" => change_as_officer(&req, copies::open_copy_request(&req)).await,
         _ => run_privacy_change(&req, apply_retention_action(&req)).await,
     };
-    match answer {
-        Err(problem) => show(req.with_problem(problem)).await,
-        done => done,
-    }
+    answer.or_show(req, show).await
 }
 
 /// No search finds an erased patient, so the field also takes an id.
@@ -120,7 +108,7 @@ async fn search(mut req: StaffRequest) -> PageResult {
         return Ok(req.redirect(&page_href(&id.to_wire())).into_response());
     }
     let matches = patients::search_from_form(&mut req).await?;
-    render_page(&req, PATH, &PatientSearchPage { fields: &req.http.fields, matches, is_officer: acts_as_officer(&req) })
+    render_page(&req, PATH, &PatientSearchPage { req: &req, matches, is_officer: acts_as_officer(&req) })
 }
 
 async fn apply_retention_action(req: &StaffRequest) -> Result<String, Problem> {
@@ -133,9 +121,8 @@ async fn apply_retention_action(req: &StaffRequest) -> Result<String, Problem> {
     match fields.get("acao") {
         "reter" if !fields.has("razao") => return Err(Problem::bad_field("motivo")),
         "reter" => {
-            client
-                .set_hold(v1::SetHoldRequest { header: None, patient_id, reason: fields.get("razao").to_owned() })
-                .await
+            let reason = fields.get("razao").to_owned();
+            client.set_hold(v1::SetHoldRequest { header: None, patient_id, reason }).await
         }
         "retirar" => return lift_hold(req, fields.id("cadastro")?).await.map(|()| next),
         "liberar" => client.release_patient(v1::ReleasePatientRequest { header: None, patient_id }).await,
@@ -155,7 +142,7 @@ async fn release_erased_label(req: &StaffRequest) -> Result<String, Problem> {
     let patient_id = found.ok_or_else(Problem::not_found)?.to_wire();
     match req.client.release_patient(v1::ReleasePatientRequest { header: None, patient_id }).await {
         Ok(_) => Ok(format!("{PATH}?salvo=1")),
-        Err(error) if error.code() == Some(code::NOT_THIS_STEP) => Err(refusal_problem(
+        Err(error) if error.code() == Some(code::NOT_THIS_STEP) => Err(Problem::refused(
             "Nenhum paciente eliminado tinha este número, ou ele já foi liberado.",
             "Nada foi alterado. Digite o número como ele aparece no arquivo da importação.",
         )),

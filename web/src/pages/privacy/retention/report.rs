@@ -6,6 +6,7 @@ use crate::common::problem::PageResult;
 use crate::common::time;
 use crate::pages::privacy::proof::SignedFiles;
 use crate::pages::privacy::staff::StaffNames;
+use crate::pages::privacy::words::pluralize;
 use crate::pages::privacy::{check_role, privacy_problem, render_page, words};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -50,10 +51,9 @@ impl ErasureReportPage<'_> {
             }
             _ if self.answer.complete => "Eliminação concluída em todas as cópias".to_owned(),
             0 => "Dados eliminados, falta descartar pendências".to_owned(),
-            waiting => format!(
-                "Dados eliminados, {}",
-                words::pluralize(waiting, "cópia aguarda limpeza", "cópias aguardam limpeza")
-            ),
+            waiting => {
+                format!("Dados eliminados, {}", pluralize(waiting, "cópia aguarda limpeza", "cópias aguardam limpeza"))
+            }
         }
     }
 

@@ -2,10 +2,10 @@
 
 use super::expired::{PEOPLE_MAX, RetentionRow};
 use super::{erasure, expired, patient};
-use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::{check_role, privacy_problem, refusal_problem, render_page, run_privacy_change, words};
+use crate::common::problem::{PageResult, Problem, deny_unless};
+use crate::pages::privacy::{check_role, privacy_problem, render_page, run_privacy_change, words};
 use crate::pages::shared::patient_list::READS_AT_ONCE;
-use crate::pages::shared::patients;
+use crate::pages::shared::patients::read_patient;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
@@ -27,9 +27,7 @@ struct ErasureReviewPage {
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    if !req.has_role(ClientRole::Dpo) {
-        return Err(Problem::denied());
-    }
+    deny_unless(req.has_role(ClientRole::Dpo))?;
     let ids = match chosen_patient_ids(&req) {
         Ok(ids) => ids,
         Err(problem) => return expired::show(req.with_problem(problem)).await,
@@ -114,9 +112,9 @@ async fn explain_refusal(req: &StaffRequest, error: Error) -> Problem {
     let mut title = what.to_owned();
     if let Error::Refused(refused) = &error
         && let Some(id) = refused.existing_patient
-        && let Ok(found) = patients::read_patient(req, id.to_wire()).await
+        && let Ok(found) = read_patient(req, id.to_wire()).await
     {
         title = format!("{title} para {}", found.name);
     }
-    Problem { code: error.code(), ..refusal_problem(&title, &format!("Nada foi pedido. {fix}")) }
+    Problem { code: error.code(), ..Problem::refused(&title, &format!("Nada foi pedido. {fix}")) }
 }
