@@ -14,7 +14,6 @@ use plantao_node_types::planted::{Bug, planted};
 use plantao_node_types::{ClusterTime, RequestId};
 use std::collections::BTreeSet;
 use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -28,9 +27,11 @@ const MIRROR_COPY_TEMPORARY: &str = "mending";
 const DAMAGED_SUFFIX: &str = ".damaged";
 
 /// The name of a file in an outbox.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, derive_more::Display)]
 pub enum OutboxFileName {
+    #[display("{position:010}-{request}.request")]
     Request { position: u32, request: RequestId },
+    #[display("{request}-{number}.part")]
     Part { request: RequestId, number: u32 },
 }
 
@@ -57,15 +58,6 @@ impl OutboxFileName {
     }
 }
 
-impl std::fmt::Display for OutboxFileName {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Request { position, request } => write!(f, "{position:010}-{request}.request"),
-            Self::Part { request, number } => write!(f, "{request}-{number}.part"),
-        }
-    }
-}
-
 /// The state of the mirror: not configured, complete, or possibly missing files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MirrorState {
@@ -87,13 +79,7 @@ pub struct OutboxFiles {
 impl OutboxFiles {
     /// Names the directories without doing I/O. The first write creates the outbox directory.
     pub fn new(directory: PathBuf, mirror: Option<PathBuf>, observer: Option<Arc<dyn FileObserver>>) -> Self {
-        Self {
-            directory,
-            mirror,
-            is_mirror_failing: AtomicBool::new(false),
-            mirror_failures: AtomicU64::new(0),
-            observer,
-        }
+        Self { directory, mirror, is_mirror_failing: false.into(), mirror_failures: 0.into(), observer }
     }
 
     pub fn mirror_state(&self) -> MirrorState {
@@ -109,11 +95,8 @@ impl OutboxFiles {
         self.directories().for_each(remove_temporary_files);
         let mut names = list_outbox_files(&self.directory)?;
         let Some(mirror) = &self.mirror else { return Ok(names) };
-        let Some(mirrored) =
-            self.track_mirror_result(create_mirror_directory(mirror).and_then(|()| list_outbox_files(mirror)))
-        else {
-            return Ok(names);
-        };
+        let mirrored = create_mirror_directory(mirror).and_then(|()| list_outbox_files(mirror));
+        let Some(mirrored) = self.track_mirror_result(mirrored) else { return Ok(names) };
         if !names.is_subset(&mirrored) {
             self.is_mirror_failing.store(true, Ordering::Relaxed);
         }
@@ -186,10 +169,8 @@ impl OutboxFiles {
             let parts = parts
                 .filter(|name| matches!(name, OutboxFileName::Part { request, .. } if *request == damaged.request()));
             for name in parts.chain([damaged]) {
-                let _ = std::fs::rename(
-                    directory.join(name.to_string()),
-                    directory.join(format!("{name}{DAMAGED_SUFFIX}")),
-                );
+                let aside = directory.join(format!("{name}{DAMAGED_SUFFIX}"));
+                let _ = std::fs::rename(directory.join(name.to_string()), aside);
             }
         }
     }
@@ -242,9 +223,7 @@ impl OutboxFiles {
         let temporary = directory.join(format!("{name}{TEMPORARY_SUFFIX}"));
         let path = directory.join(name);
         let observe = |notify: &dyn Fn(&dyn FileObserver)| self.observer.as_deref().into_iter().for_each(notify);
-        let mut options = std::fs::OpenOptions::new();
-        let result = options.write(true).create(true).truncate(true).mode(0o600).open(&temporary);
-        let mut file = result.map_err(io_error("create", &temporary))?;
+        let mut file = fs::create_private_file(&temporary)?;
         observe(&|observer| observer.created(&temporary));
         file.write_all(bytes).map_err(io_error("write", &temporary))?;
         if !planted(Bug::OutboxNotSynced) {
@@ -289,15 +268,11 @@ fn create_mirror_directory(mirror: &Path) -> Result<(), FsError> {
 }
 
 fn list_outbox_files(directory: &Path) -> Result<BTreeSet<OutboxFileName>, FsError> {
-    let entries = match std::fs::read_dir(directory) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
-        entries => entries.map_err(io_error("read", directory))?,
+    let paths = match fs::list_dir(directory) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
+        paths => paths.map_err(io_error("read", directory))?,
     };
-    let mut names = BTreeSet::new();
-    for entry in entries {
-        names.extend(OutboxFileName::parse(&entry.map_err(io_error("read", directory))?.file_name().to_string_lossy()));
-    }
-    Ok(names)
+    Ok(paths.iter().filter_map(|path| OutboxFileName::parse(path.file_name()?.to_str()?)).collect())
 }
 
 /// Deletes temporary files. Their writes were never acknowledged.

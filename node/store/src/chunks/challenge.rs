@@ -39,10 +39,7 @@ pub struct TooManyChunks {
 
 /// Computes a digest that only a node that had `bytes` after the nonce was chosen can know.
 pub fn possession_proof(nonce: &[u8; 32], id: &ChunkId, bytes: &[u8]) -> [u8; 32] {
-    let mut hasher = blake3::Hasher::new_keyed(nonce);
-    hasher.update(id.as_bytes());
-    hasher.update(bytes);
-    *hasher.finalize().as_bytes()
+    blake3::Hasher::new_keyed(nonce).update(id.as_bytes()).update(bytes).finalize().into()
 }
 
 /// Answers a challenge from this node's copies, in the order of `chunks`. Quarantines a bad copy, as every read does.
@@ -60,7 +57,7 @@ pub async fn answer_challenge(
     let mut answers = Vec::with_capacity(chunks.len());
     for id in chunks {
         let answer =
-            store.run_on_worker(store.reader_permits(), move |directory| prove_possession(directory, &nonce, id)).await;
+            store.run_on_worker(&store.reader_permits, move |directory| prove_possession(directory, &nonce, id)).await;
         answers.push(answer.unwrap_or(PossessionAnswer::ReadFailed));
     }
     Ok(answers)

@@ -28,10 +28,8 @@ pub fn disk_id_of(path: &Path) -> io::Result<DiskId> {
 
 fn disk_id_from_system_paths(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<DiskId> {
     let device = fs::metadata(path)?.dev();
-    let major = rustix::fs::major(device);
-    let minor = rustix::fs::minor(device);
     let mut names = BTreeSet::new();
-    let block = sys.join(format!("dev/block/{major}:{minor}"));
+    let block = sys.join(format!("dev/block/{}:{}", rustix::fs::major(device), rustix::fs::minor(device)));
     let has_serials = fs::canonicalize(&block).is_ok_and(|device| collect_serials(&device, &mut names, &mut 0));
     if !has_serials || names.is_empty() {
         let stats = rustix::fs::statvfs(path)?;

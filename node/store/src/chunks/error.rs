@@ -4,7 +4,7 @@
 use crate::storage::directory_lock::LockError;
 use crate::storage::fs::FsError;
 use plantao_node_types::ChunkId;
-use plantao_text::{Phrase, text};
+use plantao_text::text;
 use std::io;
 
 /// Why the chunk directory could not be opened.
@@ -12,7 +12,7 @@ use std::io;
 pub enum OpenStoreError {
     /// Part of the directory cannot be created, read or listed.
     #[error("cannot use the chunk directory")]
-    Directory(#[source] FsError),
+    Directory(#[from] FsError),
     /// Another node has locked the directory. Two nodes on one directory would count one copy twice.
     #[error("the chunk directory cannot be locked")]
     Lock(#[source] LockError),
@@ -40,7 +40,6 @@ pub enum PutError {
     Write {
         /// The failed step, as a verb for the error message.
         operation: &'static str,
-        #[source]
         source: io::Error,
     },
     /// This put's sync failed. The directory refuses all puts until the node restarts.
@@ -57,21 +56,6 @@ pub enum PutError {
     Stopped,
 }
 
-impl PutError {
-    /// Returns advice for the operator.
-    pub fn help(&self) -> &'static str {
-        match self {
-            Self::Size { .. } | Self::DigestMismatch { .. } => "send the chunk again, whole",
-            Self::Full { .. } => "free space on the disk of chunks.directory, or move the directory to a larger disk",
-            Self::Write { .. } | Self::Sync(_) | Self::Poisoned => {
-                "look for disk errors in the system's journal, then restart the node"
-            }
-            Self::DirectoryLost => "put the chunk directory back or let the node make a new one; repair fills it",
-            Self::Stopped => Phrase("store-try-again").local(),
-        }
-    }
-}
-
 /// The kind of damage in a bad copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ChunkFault {
@@ -86,6 +70,7 @@ pub enum ChunkFault {
 }
 
 impl ChunkFault {
+    /// All faults, in the order of their declaration.
     pub const ALL: [Self; 4] = [Self::Length, Self::Digest, Self::NotAFile, Self::Unreadable];
 
     /// One lowercase word, for metrics and reports.
@@ -110,11 +95,7 @@ pub enum GetError {
     Quarantined { id: ChunkId, fault: ChunkFault },
     /// A transient error, such as too many open files or no memory. The copy may be good, so the caller can retry.
     #[error("{}", text!("store-get-read", id))]
-    Read {
-        id: ChunkId,
-        #[source]
-        source: io::Error,
-    },
+    Read { id: ChunkId, source: io::Error },
     /// The worker thread ended without a result.
     #[error("the worker that read the chunk was stopped")]
     Stopped,
@@ -132,11 +113,7 @@ impl GetError {
 pub enum RemoveError {
     /// The system refused to remove the file.
     #[error("{}", text!("store-remove-remove", id))]
-    Remove {
-        id: ChunkId,
-        #[source]
-        source: io::Error,
-    },
+    Remove { id: ChunkId, source: io::Error },
     /// The file was deleted, but the deletion may not be durable.
     #[error("a sync of the chunk directory failed")]
     Sync(#[source] io::Error),

@@ -89,22 +89,14 @@ impl Chunker {
     /// # Errors
     /// Fails if the declared length is 0 or too large.
     pub fn new(declared: DeclaredImage) -> Result<Self, IngestError> {
-        match declared.bytes {
-            0 => Err(IngestError::Empty),
-            bytes if bytes > IMAGE_BYTES_MAX => Err(IngestError::TooLarge { bytes }),
-            bytes => {
-                let capacity = usize::try_from(bytes.min(CHUNK_PLAINTEXT_BYTES)).unwrap_or(CHUNK_PLAINTEXT_BYTES_MAX);
-                Ok(Self {
-                    declared,
-                    buffer: Zeroizing::new(Vec::with_capacity(capacity)),
-                    bytes: 0,
-                    chunks: 0,
-                    sha256: Sha256::new(),
-                    export_sha256: None,
-                    has_failed: false,
-                })
-            }
-        }
+        let capacity = match declared.bytes {
+            0 => return Err(IngestError::Empty),
+            bytes if bytes > IMAGE_BYTES_MAX => return Err(IngestError::TooLarge { bytes }),
+            bytes => usize::try_from(bytes.min(CHUNK_PLAINTEXT_BYTES)).unwrap_or(CHUNK_PLAINTEXT_BYTES_MAX),
+        };
+        let buffer = Zeroizing::new(Vec::with_capacity(capacity));
+        let sha256 = Sha256::new();
+        Ok(Self { declared, buffer, bytes: 0, chunks: 0, sha256, export_sha256: None, has_failed: false })
     }
 
     /// Returns the number of bytes received so far, which is the offset of the next piece.

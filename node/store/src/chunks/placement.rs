@@ -86,8 +86,7 @@ pub fn place_copies(
         return Err(PlacementError::PlacementRules);
     }
     let is_allowed = |country: &String| rules.countries.is_empty() || rules.countries.contains(country);
-    let mut ranked: Vec<&PlacementCandidate> =
-        candidates.iter().filter(|candidate| is_allowed(&candidate.country)).collect();
+    let mut ranked: Vec<_> = candidates.iter().filter(|candidate| is_allowed(&candidate.country)).collect();
     if ranked.is_empty() {
         return Err(PlacementError::NoCountry);
     }
@@ -106,7 +105,8 @@ pub fn place_copies(
     for sites in (SITES_MIN..=sites.min(copies)).rev() {
         for media in (1..=media.min(rules.media).min(copies).max(1)).rev() {
             let wanted = RequiredCopyCounts { copies, sites, media, off_site: rules.off_site_min };
-            if let Some(set) = first_satisfying_set(&ranked, &wanted) {
+            let mut set = Vec::with_capacity(copies);
+            if wanted.extend_set(&mut set, &ranked) {
                 return Ok(set.iter().map(|candidate| candidate.node).collect());
             }
         }
@@ -122,36 +122,20 @@ struct RequiredCopyCounts {
     off_site: usize,
 }
 
-fn count_distinct<'a>(
-    set: &[&'a PlacementCandidate],
-    attribute: impl Fn(&'a PlacementCandidate) -> &'a String,
-) -> usize {
-    let mut seen: [Option<&String>; COPIES_MAX] = [None; COPIES_MAX];
-    let mut count = 0;
-    for value in set.iter().map(|candidate| attribute(candidate)) {
-        if !seen[..count].contains(&Some(value)) {
-            seen[count] = Some(value);
-            count += 1;
-        }
-    }
-    count
+fn count_distinct(set: &[&PlacementCandidate], attribute: fn(&PlacementCandidate) -> &String) -> usize {
+    let is_first = |at: &usize| set[..*at].iter().all(|earlier| attribute(earlier) != attribute(set[*at]));
+    (0..set.len()).filter(is_first).count()
 }
 
-/// Returns the first set, in ranking order, that satisfies `wanted`. The search prunes partial sets that cannot satisfy it.
-fn first_satisfying_set<'a>(
-    ranked: &[&'a PlacementCandidate],
-    wanted: &RequiredCopyCounts,
-) -> Option<Vec<&'a PlacementCandidate>> {
-    fn extend_set<'a>(
-        set: &mut Vec<&'a PlacementCandidate>,
-        rest: &[&'a PlacementCandidate],
-        wanted: &RequiredCopyCounts,
-    ) -> bool {
-        let missing = wanted.copies - set.len();
+impl RequiredCopyCounts {
+    /// Extends `set` from `rest` to the first set, in ranking order, that has these counts, and returns whether there is one. The
+    /// search prunes partial sets that cannot have them.
+    fn extend_set<'a>(&self, set: &mut Vec<&'a PlacementCandidate>, rest: &[&'a PlacementCandidate]) -> bool {
+        let missing = self.copies - set.len();
         let off_site = set.iter().filter(|candidate| candidate.is_off_site).count();
-        let is_feasible = off_site + missing >= wanted.off_site
-            && count_distinct(set, |candidate| &candidate.site) + missing >= wanted.sites
-            && count_distinct(set, |candidate| &candidate.medium) + missing >= wanted.media;
+        let is_feasible = off_site + missing >= self.off_site
+            && count_distinct(set, |candidate| &candidate.site) + missing >= self.sites
+            && count_distinct(set, |candidate| &candidate.medium) + missing >= self.media;
         if !is_feasible || rest.len() < missing {
             return false;
         }
@@ -160,23 +144,18 @@ fn first_satisfying_set<'a>(
         }
         for (position, candidate) in rest.iter().enumerate() {
             set.push(candidate);
-            if extend_set(set, &rest[position + 1..], wanted) {
+            if self.extend_set(set, &rest[position + 1..]) {
                 return true;
             }
             set.pop();
         }
         false
     }
-    let mut set = Vec::with_capacity(wanted.copies);
-    extend_set(&mut set, ranked, wanted).then_some(set)
 }
 
 fn rendezvous_score(key: &[u8], node: NodeId) -> u64 {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(b"plantao place 1");
-    hasher.update(key);
-    hasher.update(&node.get().to_be_bytes());
-    let digest = hasher.finalize();
+    let node = node.get().to_be_bytes();
+    let digest = blake3::Hasher::new().update(b"plantao place 1").update(key).update(&node).finalize();
     u64::from_be_bytes(*digest.as_bytes().first_chunk().expect("32 bytes hold 8"))
 }
 

@@ -32,9 +32,7 @@ impl ChunkSetDigest {
 
     /// Removes a chunk, which must be in the set.
     pub fn remove_chunk(&mut self, id: &ChunkId) {
-        for (lane, term) in self.0.iter_mut().zip(hash_words(id)) {
-            *lane = lane.wrapping_sub(term);
-        }
+        self.merge(Self(hash_words(id).map(u64::wrapping_neg)));
     }
 
     /// Adds the chunks of another set, which must share no chunk with this one.
@@ -46,11 +44,7 @@ impl ChunkSetDigest {
 
     /// Encodes the four `u64` words in order, little-endian.
     pub fn to_bytes(self) -> [u8; 32] {
-        let mut bytes = [0; 32];
-        for (place, lane) in bytes.as_chunks_mut().0.iter_mut().zip(self.0) {
-            *place = lane.to_le_bytes();
-        }
-        bytes
+        *self.0.map(u64::to_le_bytes).as_flattened().as_array().expect("four words have 32 bytes")
     }
 
     /// The inverse of [`Self::to_bytes`].
@@ -74,11 +68,8 @@ fn hash_words(id: &ChunkId) -> [u64; 4] {
 }
 
 fn bytes_to_words(bytes: &[u8; 32]) -> [u64; 4] {
-    let mut lanes = [0; 4];
-    for (lane, chunk) in lanes.iter_mut().zip(bytes.as_chunks().0) {
-        *lane = u64::from_le_bytes(*chunk);
-    }
-    lanes
+    let (words, _) = bytes.as_chunks();
+    std::array::from_fn(|lane| u64::from_le_bytes(words[lane]))
 }
 
 #[cfg(test)]

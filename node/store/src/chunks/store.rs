@@ -20,7 +20,8 @@ use tokio::sync::Semaphore;
 pub struct ChunkStore {
     directory: Arc<ChunkDirectory>,
     writer_permits: Arc<Semaphore>,
-    reader_permits: Arc<Semaphore>,
+    /// Other code that reads whole chunks uses these permits too.
+    pub(super) reader_permits: Arc<Semaphore>,
 }
 
 impl ChunkStore {
@@ -84,11 +85,6 @@ impl ChunkStore {
             result
         };
         plantao_node_base::work::blocking(run).await.ok()
-    }
-
-    /// Returns the readers' semaphore, for other code that reads whole chunks.
-    pub(super) fn reader_permits(&self) -> &Arc<Semaphore> {
-        &self.reader_permits
     }
 }
 

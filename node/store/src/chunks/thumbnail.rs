@@ -138,9 +138,7 @@ fn downscale_png(image: &[u8]) -> Result<(RgbImage, u8), ThumbnailError> {
     decoder.set_ignore_text_chunk(true);
     decoder.set_ignore_iccp_chunk(true);
     let mut reader = decoder.read_info().map_err(|_| ThumbnailError::Decode)?;
-    let width = reader.info().width;
-    let height = reader.info().height;
-    let is_interlaced = reader.info().interlaced;
+    let png::Info { width, height, interlaced: is_interlaced, .. } = *reader.info();
     if u64::from(width) * u64::from(height) > PIXELS_MAX {
         return Err(ThumbnailError::TooLarge);
     }
@@ -192,13 +190,12 @@ fn blend_over_white(pixel: &[u8]) -> [u8; 3] {
 struct Downscaler {
     width: u32,
     height: u32,
-    target_width: u32,
-    target_height: u32,
+    /// The downscaled image, with the rows that are complete.
+    target: RgbImage,
     /// Number of source rows received.
     rows_received: u32,
     sums: Vec<[u64; 3]>,
     counts: Vec<u64>,
-    rgb: Vec<u8>,
 }
 
 impl Downscaler {
@@ -211,18 +208,10 @@ impl Downscaler {
             0..=EDGE_PIXELS_MAX => side,
             _ => u32::try_from(u64::from(side) * u64::from(EDGE_PIXELS_MAX) / u64::from(longer)).unwrap_or(1).max(1),
         };
-        let (target_width, target_height) = (scaled(width), scaled(height));
-        let columns = target_width as usize;
-        Some(Self {
-            width,
-            height,
-            target_width,
-            target_height,
-            rows_received: 0,
-            sums: vec![[0; 3]; columns],
-            counts: vec![0; columns],
-            rgb: Vec::with_capacity(columns * target_height as usize * 3),
-        })
+        let columns = scaled(width) as usize;
+        let rgb = Vec::with_capacity(columns * scaled(height) as usize * 3);
+        let target = RgbImage { width: scaled(width), height: scaled(height), rgb };
+        Some(Self { width, height, target, rows_received: 0, sums: vec![[0; 3]; columns], counts: vec![0; columns] })
     }
 
     fn add_source_row(&mut self, rgb: &[u8]) {
@@ -230,20 +219,20 @@ impl Downscaler {
             return;
         }
         for (column, pixel) in (0_u64..).zip(rgb.as_chunks::<3>().0.iter().take(self.width as usize)) {
-            let offset = column * u64::from(self.target_width) / u64::from(self.width);
+            let offset = column * u64::from(self.target.width) / u64::from(self.width);
             let offset = usize::try_from(offset).unwrap_or_default();
             for (sum, value) in self.sums[offset].iter_mut().zip(pixel) {
                 *sum += u64::from(*value);
             }
             self.counts[offset] += 1;
         }
-        let target = |row: u32| u64::from(row) * u64::from(self.target_height) / u64::from(self.height);
+        let target = |row: u32| u64::from(row) * u64::from(self.target.height) / u64::from(self.height);
         let is_last_of_its_row = target(self.rows_received + 1) != target(self.rows_received);
         self.rows_received += 1;
         if is_last_of_its_row {
             for (sum, count) in self.sums.iter_mut().zip(&mut self.counts) {
                 let mean = |sum: u64| u8::try_from((sum + *count / 2) / (*count).max(1)).unwrap_or(u8::MAX);
-                self.rgb.extend(sum.map(mean));
+                self.target.rgb.extend(sum.map(mean));
                 (*sum, *count) = ([0; 3], 0);
             }
         }
@@ -251,8 +240,8 @@ impl Downscaler {
 
     /// `None` if rows are missing.
     fn finish(self) -> Option<RgbImage> {
-        let complete = self.rgb.len() == self.target_width as usize * self.target_height as usize * 3;
-        complete.then_some(RgbImage { width: self.target_width, height: self.target_height, rgb: self.rgb })
+        let is_complete = self.target.rgb.len() == self.target.width as usize * self.target.height as usize * 3;
+        is_complete.then_some(self.target)
     }
 }
 
@@ -261,10 +250,10 @@ impl RgbImage {
     fn rotated_upright(self, orientation: u8) -> Self {
         let (w, h) = (self.width as usize, self.height as usize);
         let is_turned = (5..=8).contains(&orientation);
-        let (width, height) = if is_turned { (h, w) } else { (w, h) };
+        let (width, height) = if is_turned { (self.height, self.width) } else { (self.width, self.height) };
         let mut rgb = Vec::with_capacity(self.rgb.len());
-        for y in 0..height {
-            for x in 0..width {
+        for y in 0..height as usize {
+            for x in 0..width as usize {
                 // Map each pixel of the upright image to its position in the stored image.
                 let (from_x, from_y) = match orientation {
                     2 => (w - 1 - x, y),
@@ -280,11 +269,7 @@ impl RgbImage {
                 rgb.extend_from_slice(self.rgb.get(offset..offset + 3).unwrap_or(&[255; 3]));
             }
         }
-        Self {
-            width: if is_turned { self.height } else { self.width },
-            height: if is_turned { self.width } else { self.height },
-            rgb,
-        }
+        Self { width, height, rgb }
     }
 }
 

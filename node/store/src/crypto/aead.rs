@@ -10,7 +10,7 @@
 use aes_gcm::aead::consts::U12;
 use aes_gcm::aead::inout::InOutBuf;
 use aes_gcm::aes::Aes256Enc;
-use aes_gcm::{AeadInOut, AesGcm, KeyInit, Nonce, Tag};
+use aes_gcm::{AeadInOut, AesGcm, KeyInit, Nonce};
 use ring::aead as long;
 
 /// GCM only ever encrypts blocks, so this spares each message the round keys for decryption.
@@ -18,6 +18,9 @@ type Aes256Gcm = AesGcm<Aes256Enc, U12>;
 
 pub(super) const KEY_BYTES: usize = 32;
 pub(super) const TAG_BYTES: usize = 16;
+
+type Key = [u8; KEY_BYTES];
+type Tag = [u8; TAG_BYTES];
 
 /// Messages of this size or more use `ring`. Below it both libraries take about the same time, mostly for key setup.
 const LONG_MESSAGE_BYTES_MIN: usize = 16 << 10;
@@ -28,12 +31,12 @@ const SIZE_INVARIANT: &str = "a plaintext is far below the 64 GiB that GCM takes
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct AuthenticationFailed;
 
-/// Encrypts `body` in place and returns its tag.
-pub(super) fn encrypt(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
+/// Encrypts `body` in place and returns its tag. `aad` is the associated data.
+pub(super) fn encrypt(key: &Key, aad: &[u8], body: &mut [u8]) -> Tag {
     if body.len() < LONG_MESSAGE_BYTES_MIN {
-        encrypt_short_message(key, associated_data, body)
+        encrypt_short_message(key, aad, body)
     } else {
-        encrypt_long_message(key, associated_data, body)
+        encrypt_long_message(key, aad, body)
     }
 }
 
@@ -41,40 +44,26 @@ pub(super) fn encrypt(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut 
 ///
 /// # Errors
 /// Fails if authentication fails.
-pub(super) fn decrypt(
-    key: &[u8; KEY_BYTES],
-    associated_data: &[u8],
-    body: &mut [u8],
-    tag: &[u8; TAG_BYTES],
-) -> Result<(), AuthenticationFailed> {
+pub(super) fn decrypt(key: &Key, aad: &[u8], body: &mut [u8], tag: &Tag) -> Result<(), AuthenticationFailed> {
     if body.len() < LONG_MESSAGE_BYTES_MIN {
-        decrypt_short_message(key, associated_data, body, tag)
+        decrypt_short_message(key, aad, body, tag)
     } else {
-        decrypt_long_message(key, associated_data, body, tag)
+        decrypt_long_message(key, aad, body, tag)
     }
 }
 
-fn encrypt_short_message(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
+fn encrypt_short_message(key: &Key, aad: &[u8], body: &mut [u8]) -> Tag {
     let cipher = Aes256Gcm::new(key.into());
-    cipher
-        .encrypt_inout_detached(&Nonce::default(), associated_data, InOutBuf::from(body))
-        .expect(SIZE_INVARIANT)
-        .into()
+    cipher.encrypt_inout_detached(&Nonce::default(), aad, InOutBuf::from(body)).expect(SIZE_INVARIANT).into()
 }
 
-fn decrypt_short_message(
-    key: &[u8; KEY_BYTES],
-    associated_data: &[u8],
-    body: &mut [u8],
-    tag: &[u8; TAG_BYTES],
-) -> Result<(), AuthenticationFailed> {
+fn decrypt_short_message(key: &Key, aad: &[u8], body: &mut [u8], tag: &Tag) -> Result<(), AuthenticationFailed> {
     let cipher = Aes256Gcm::new(key.into());
-    let decrypted =
-        cipher.decrypt_inout_detached(&Nonce::default(), associated_data, InOutBuf::from(body), &Tag::from(*tag));
+    let decrypted = cipher.decrypt_inout_detached(&Nonce::default(), aad, InOutBuf::from(body), tag.into());
     decrypted.map_err(|_| AuthenticationFailed)
 }
 
-fn ring_aes_gcm_key(key: &[u8; KEY_BYTES]) -> long::LessSafeKey {
+fn ring_aes_gcm_key(key: &Key) -> long::LessSafeKey {
     long::LessSafeKey::new(long::UnboundKey::new(&long::AES_256_GCM, key).expect("AES-256 takes 32 bytes"))
 }
 
@@ -82,22 +71,14 @@ fn zero_nonce() -> long::Nonce {
     long::Nonce::assume_unique_for_key([0; long::NONCE_LEN])
 }
 
-fn encrypt_long_message(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
-    let tag = ring_aes_gcm_key(key)
-        .seal_in_place_separate_tag(zero_nonce(), long::Aad::from(associated_data), body)
-        .expect(SIZE_INVARIANT);
-    *tag.as_ref().first_chunk().expect("a tag of GCM has 16 bytes")
+fn encrypt_long_message(key: &Key, aad: &[u8], body: &mut [u8]) -> Tag {
+    let tag = ring_aes_gcm_key(key).seal_in_place_separate_tag(zero_nonce(), long::Aad::from(aad), body);
+    *tag.expect(SIZE_INVARIANT).as_ref().first_chunk().expect("a tag of GCM has 16 bytes")
 }
 
-fn decrypt_long_message(
-    key: &[u8; KEY_BYTES],
-    associated_data: &[u8],
-    body: &mut [u8],
-    tag: &[u8; TAG_BYTES],
-) -> Result<(), AuthenticationFailed> {
-    let associated_data = long::Aad::from(associated_data);
-    let tag = long::Tag::from(*tag);
-    let decrypted = ring_aes_gcm_key(key).open_in_place_separate_tag(zero_nonce(), associated_data, tag, body, 0..);
+fn decrypt_long_message(key: &Key, aad: &[u8], body: &mut [u8], tag: &Tag) -> Result<(), AuthenticationFailed> {
+    let aad = long::Aad::from(aad);
+    let decrypted = ring_aes_gcm_key(key).open_in_place_separate_tag(zero_nonce(), aad, (*tag).into(), body, 0..);
     decrypted.map(drop).map_err(|_| AuthenticationFailed)
 }
 

@@ -36,13 +36,8 @@ impl ArchiveKeys {
     pub fn derive_from_root(root: &RootKey, cluster: ClusterId) -> Self {
         let secret = root.data_key().derive_secret(b"plt1 archive recipient");
         let signer = ArchiveSigner::from_seed(&root.data_key().derive_secret(b"plt1 archive network key"));
-        Self {
-            cluster,
-            recipient: x25519(*secret, X25519_BASEPOINT_BYTES),
-            secret,
-            signer,
-            past_epoch_keys: Vec::new(),
-        }
+        let recipient = x25519(*secret, X25519_BASEPOINT_BYTES);
+        Self { cluster, recipient, secret, signer, past_epoch_keys: Vec::new() }
     }
 
     /// Returns the private decryption key as a data key, so that the next epoch can wrap it.
@@ -96,14 +91,8 @@ fn derive_file_key(shared: &[u8; 32], ephemeral: &[u8; 32], recipient: &[u8; 32]
 }
 
 fn archive_file_context(cluster: ClusterId) -> FrameContext<'static> {
-    FrameContext {
-        cluster,
-        owner: FrameOwner::Cluster,
-        object: &[],
-        object_version: 0,
-        kind: FrameKind::ArchiveFile,
-        schema: 1,
-    }
+    let kind = FrameKind::ArchiveFile;
+    FrameContext { cluster, owner: FrameOwner::Cluster, object: &[], object_version: 0, kind, schema: 1 }
 }
 
 #[cfg(test)]

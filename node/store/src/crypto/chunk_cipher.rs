@@ -39,13 +39,8 @@ pub fn chunk_id(frame: &[u8]) -> ChunkId {
 
 /// Encrypts one piece, which the caller limits to [`CHUNK_PLAINTEXT_BYTES_MAX`] bytes. The same piece, owner and key always give
 /// the same chunk.
-pub fn encrypt_chunk(
-    cluster: ClusterId,
-    owner: impl Into<FrameOwner>,
-    key: &DataKey,
-    plaintext: &[u8],
-) -> EncryptedChunk {
-    let frame = seal(key, &chunk_context(cluster, owner.into()), plaintext, &chunk_uniq(key, plaintext));
+pub fn encrypt_chunk(cluster: ClusterId, owner: impl Into<FrameOwner>, key: &DataKey, piece: &[u8]) -> EncryptedChunk {
+    let frame = seal(key, &chunk_context(cluster, owner.into()), piece, &chunk_uniq(key, piece));
     EncryptedChunk { id: chunk_id(&frame), frame }
 }
 

@@ -25,11 +25,8 @@ pub(super) struct CompactRowCipher {
 
 impl CompactRowCipher {
     pub(super) fn new(storage: &DataKey, cluster: ClusterId, node: NodeId) -> Self {
-        Self {
-            secret: storage.derive_secret(
-                &[b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.get().to_be_bytes()].concat(),
-            ),
-        }
+        let label = [b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.get().to_be_bytes()].concat();
+        Self { secret: storage.derive_secret(&label) }
     }
 
     fn message_key(&self, uniq: &[u8]) -> Zeroizing<[u8; 32]> {

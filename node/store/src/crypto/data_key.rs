@@ -43,14 +43,7 @@ impl DataKey {
         hkdf_expand(&schedule, &[b"plt1 enc"], &mut *enc);
         hkdf_expand(&schedule, &[b"plt1 id"], &mut *digest_key);
         hkdf_expand(&schedule, &[b"plt1 key id"], &mut id);
-        Self {
-            id: KeyId::from_bytes(id),
-            version,
-            enc: self::hkdf_from_key(&enc),
-            material,
-            digest_key,
-            versions: None,
-        }
+        Self { id: KeyId::from_bytes(id), version, enc: hkdf_from_key(&enc), material, digest_key, versions: None }
     }
 
     /// Derives another version of this key. `None` if it is this version, or if no rotation has made it.

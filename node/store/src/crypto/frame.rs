@@ -18,7 +18,7 @@ use plantao_node_types::{ClusterId, KeyId, NodeId, PatientId, UnitId};
 use sha2::{Digest, Sha256};
 use std::ops::Range;
 use subtle::ConstantTimeEq;
-use zeroize::{Zeroize, Zeroizing};
+use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 /// The first four bytes of every frame.
 pub const MAGIC: [u8; 4] = *b"PLT1";
@@ -37,87 +37,68 @@ const HEAD_BYTES: usize = HEADER_BYTES + COMMITMENT_BYTES;
 const LENGTH_BYTES: usize = 4;
 const SEAL_LABEL: &[u8] = b"plt1 seal";
 
-macro_rules! kinds {
-    ($($(#[$doc:meta])* $name:ident = $code:literal, $padded:literal;)*) => {
-        /// The kind of content in a frame. The numbers are part of the stored format, and are never reused.
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-        #[repr(u8)]
-        pub enum FrameKind {
-            $($(#[$doc])* $name = $code,)*
-        }
-
-        impl FrameKind {
-            /// All kinds, in the order of their numbers.
-            pub const ALL: &'static [Self] = &[$(Self::$name,)*];
-
-            /// `None` for a number that this version does not know.
-            pub const fn from_code(code: u8) -> Option<Self> {
-                match code {
-                    $($code => Some(Self::$name),)*
-                    _ => None,
-                }
-            }
-
-            /// Whether the plaintext is padded to steps of [`PADDING_STEP_BYTES`].
-            pub const fn is_padded(self) -> bool {
-                match self {
-                    $(Self::$name => $padded,)*
-                }
-            }
-        }
-    };
+/// The kind of content in a frame. The numbers are part of the stored format, and are never reused. Kinds below 16 hold personal
+/// data, and are padded.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, strum::FromRepr, strum::VariantArray)]
+#[repr(u8)]
+pub enum FrameKind {
+    /// A document about a patient: the sender's bytes.
+    Record = 1,
+    /// A patient's identifying data.
+    Demographics = 2,
+    /// Service and remarks of an appointment.
+    Appointment = 3,
+    /// Why something was done: an encaixe, an amendment, a cancellation.
+    Reason = 4,
+    /// The signed document of a consent.
+    Consent = 5,
+    /// Names and addresses of units, professionals, rooms.
+    Directory = 6,
+    /// An image's name, remarks and digest, and the facts detected in its bytes.
+    Image = 7,
+    /// A person's login and name, or their secrets.
+    Person = 8,
+    /// A provisional request, in an outbox or in a pending item.
+    Request = 9,
+    /// The passwords of a backed-up computer, or a small file of its repository.
+    Computer = 10,
+    /// A data key under an epoch key.
+    WrappedDataKey = 16,
+    /// An epoch key under the root key.
+    WrappedEpochKey = 17,
+    /// The root key under a unit's startup secret.
+    RootSlot = 18,
+    /// A node's storage key under the node's startup secret.
+    StorageSlot = 19,
+    /// The root key under the recovery key.
+    RecoverySlot = 20,
+    /// A payload of the log on one node's disk.
+    LogPayload = 32,
+    /// A row of the state on one node's disk.
+    StateRow = 33,
+    /// A part of a snapshot on one node's disk.
+    SnapshotPart = 34,
+    /// An entry of a node's audit journal.
+    JournalEntry = 35,
+    /// A piece of an image.
+    Chunk = 48,
+    /// A file of the archive.
+    ArchiveFile = 49,
+    /// A piece of a file that waits in an outbox.
+    OutboxPart = 50,
 }
 
-kinds! {
-    /// A document about a patient: the sender's bytes.
-    Record = 1, true;
-    /// A patient's identifying data.
-    Demographics = 2, true;
-    /// Service and remarks of an appointment.
-    Appointment = 3, true;
-    /// Why something was done: an encaixe, an amendment, a cancellation.
-    Reason = 4, true;
-    /// The signed document of a consent.
-    Consent = 5, true;
-    /// Names and addresses of units, professionals, rooms.
-    Directory = 6, true;
-    /// An image's name, remarks and digest, and the facts detected in its bytes.
-    Image = 7, true;
-    /// A person's login and name, or their secrets.
-    Person = 8, true;
-    /// A provisional request, in an outbox or in a pending item.
-    Request = 9, true;
-    /// The passwords of a backed-up computer, or a small file of its repository.
-    Computer = 10, true;
-    /// A data key under an epoch key.
-    WrappedDataKey = 16, false;
-    /// An epoch key under the root key.
-    WrappedEpochKey = 17, false;
-    /// The root key under a unit's startup secret.
-    RootSlot = 18, false;
-    /// A node's storage key under the node's startup secret.
-    StorageSlot = 19, false;
-    /// The root key under the recovery key.
-    RecoverySlot = 20, false;
-    /// A payload of the log on one node's disk.
-    LogPayload = 32, false;
-    /// A row of the state on one node's disk.
-    StateRow = 33, false;
-    /// A part of a snapshot on one node's disk.
-    SnapshotPart = 34, false;
-    /// An entry of a node's audit journal.
-    JournalEntry = 35, false;
-    /// A piece of an image.
-    Chunk = 48, false;
-    /// A file of the archive.
-    ArchiveFile = 49, false;
-    /// A piece of a file that waits in an outbox.
-    OutboxPart = 50, false;
+impl FrameKind {
+    /// Whether the plaintext is padded to steps of [`PADDING_STEP_BYTES`].
+    pub const fn is_padded(self) -> bool {
+        (self as u8) < 16
+    }
 }
 
 /// The owner of encrypted content. A frame is bound to its owner.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, derive_more::From)]
 pub enum FrameOwner {
+    #[from]
     Patient(PatientId),
     Unit(UnitId),
     /// The search key of the cluster.
@@ -134,12 +115,6 @@ pub enum FrameOwner {
     Archive(u32),
     /// The key of the epoch before the current one.
     FormerEpoch,
-}
-
-impl From<PatientId> for FrameOwner {
-    fn from(patient: PatientId) -> Self {
-        Self::Patient(patient)
-    }
 }
 
 impl From<KeyOwner> for FrameOwner {
@@ -205,6 +180,8 @@ pub enum DecryptError {
     Padding,
 }
 
+pub(super) type DecryptResult<T> = Result<T, DecryptError>;
+
 impl DataKey {
     /// Derives the version of this key that encrypted `frame`, if that version differs from this one.
     pub fn version_for_frame(&self, frame: &[u8]) -> Option<Self> {
@@ -244,9 +221,9 @@ pub fn seal(key: &DataKey, context: &FrameContext<'_>, plaintext: &[u8], uniq: &
 }
 
 /// Opens `frame`, which must have been sealed under `key` and bound to exactly `context`.
-pub fn open(key: &DataKey, context: &FrameContext<'_>, frame: &[u8]) -> Result<Zeroizing<Vec<u8>>, DecryptError> {
+pub fn open(key: &DataKey, context: &FrameContext<'_>, frame: &[u8]) -> DecryptResult<Zeroizing<Vec<u8>>> {
     let fields = FrameFields::split(frame)?;
-    let (secrets, associated_data) = verify_frame_head(key, context, &fields)?;
+    let (secrets, associated_data) = fields.verify_head(key, context)?;
     let mut plaintext = Zeroizing::new(fields.ciphertext.to_vec());
     aead::decrypt(secrets.key(), associated_data.as_bytes(), &mut plaintext, &fields.tag)
         .map_err(|_| DecryptError::Damaged)?;
@@ -257,14 +234,10 @@ pub fn open(key: &DataKey, context: &FrameContext<'_>, frame: &[u8]) -> Result<Z
 }
 
 /// Decrypts an unpadded frame in place, and returns the plaintext's range in `frame`. After an error, `frame` is garbage.
-pub(super) fn open_in_place(
-    key: &DataKey,
-    context: &FrameContext<'_>,
-    frame: &mut [u8],
-) -> Result<Range<usize>, DecryptError> {
+pub(super) fn open_in_place(key: &DataKey, context: &FrameContext, frame: &mut [u8]) -> DecryptResult<Range<usize>> {
     debug_assert!(!context.kind.is_padded());
     let fields = FrameFields::split(frame)?;
-    let (secrets, associated_data) = verify_frame_head(key, context, &fields)?;
+    let (secrets, associated_data) = fields.verify_head(key, context)?;
     let tag = fields.tag;
     let body = HEAD_BYTES..HEAD_BYTES + fields.ciphertext.len();
     aead::decrypt(secrets.key(), associated_data.as_bytes(), &mut frame[body.clone()], &tag)
@@ -272,31 +245,8 @@ pub(super) fn open_in_place(
     Ok(body)
 }
 
-/// Verifies a frame's kind, key and commitment, and returns the message key and associated data that decrypt its body.
-fn verify_frame_head(
-    key: &DataKey,
-    context: &FrameContext<'_>,
-    fields: &FrameFields<'_>,
-) -> Result<(MessageSecrets, AssociatedData), DecryptError> {
-    if fields.kind != context.kind {
-        return Err(DecryptError::KindMismatch { expected: context.kind, found: fields.kind });
-    }
-    let other = key.derive_other_version(fields.key_version);
-    let key = other.as_ref().unwrap_or(key);
-    if fields.key_id != key.id() || fields.key_version != key.version() {
-        return Err(DecryptError::KeyMismatch { found: fields.key_id, version: fields.key_version });
-    }
-    let mut associated_data = AssociatedData::new(fields.header, context);
-    let secrets = derive_message_secrets(key, &associated_data);
-    if !bool::from(secrets.commitment().as_slice().ct_eq(fields.commitment)) {
-        return Err(DecryptError::Commitment);
-    }
-    associated_data.set_commitment(secrets.commitment());
-    Ok((secrets, associated_data))
-}
-
 /// Returns the id and version of the key that encrypted `frame`. Verifies only the frame's shape.
-pub fn frame_key_id(frame: &[u8]) -> Result<(KeyId, u32), DecryptError> {
+pub fn frame_key_id(frame: &[u8]) -> DecryptResult<(KeyId, u32)> {
     let fields = FrameFields::split(frame)?;
     Ok((fields.key_id, fields.key_version))
 }
@@ -311,10 +261,8 @@ const fn padded_bytes(plaintext_bytes: usize) -> usize {
 }
 
 /// Removes the padding. Accepts only the padding that [`seal`] writes, so that a plaintext has exactly one padded form.
-fn remove_padding(plaintext: &mut Vec<u8>) -> Result<(), DecryptError> {
-    let Some(prefix) = plaintext.first_chunk::<LENGTH_BYTES>() else {
-        return Err(DecryptError::Padding);
-    };
+fn remove_padding(plaintext: &mut Vec<u8>) -> DecryptResult<()> {
+    let prefix = plaintext.first_chunk::<LENGTH_BYTES>().ok_or(DecryptError::Padding)?;
     let length = usize::try_from(u32::from_be_bytes(*prefix)).map_err(|_| DecryptError::Padding)?;
     let end = length.checked_add(LENGTH_BYTES).ok_or(DecryptError::Padding)?;
     let step_is_right = end.checked_next_multiple_of(PADDING_STEP_BYTES) == Some(plaintext.len());
@@ -328,13 +276,8 @@ fn remove_padding(plaintext: &mut Vec<u8>) -> Result<(), DecryptError> {
 }
 
 /// The key and the commitment of one message.
+#[derive(ZeroizeOnDrop)]
 struct MessageSecrets([u8; 64]);
-
-impl Drop for MessageSecrets {
-    fn drop(&mut self) {
-        self.0.zeroize();
-    }
-}
 
 impl MessageSecrets {
     fn key(&self) -> &[u8; KEY_BYTES] {
@@ -364,7 +307,7 @@ struct FrameFields<'a> {
 }
 
 impl<'a> FrameFields<'a> {
-    fn split(frame: &'a [u8]) -> Result<Self, DecryptError> {
+    fn split(frame: &'a [u8]) -> DecryptResult<Self> {
         let truncated = DecryptError::Truncated { bytes: frame.len() };
         if frame.len() >= MAGIC.len() && !frame.starts_with(&MAGIC) {
             return Err(DecryptError::NotAFrame);
@@ -375,18 +318,29 @@ impl<'a> FrameFields<'a> {
         if header[4] != ALGORITHM {
             return Err(DecryptError::UnknownAlgorithm(header[4]));
         }
-        let kind = FrameKind::from_code(header[5]).ok_or(DecryptError::UnknownKind(header[5]))?;
-        let key_id: [u8; 16] = *header[6..].first_chunk().ok_or(truncated)?;
-        let key_version: [u8; 4] = *header[22..].first_chunk().ok_or(truncated)?;
-        Ok(Self {
-            kind,
-            key_id: KeyId::from_bytes(key_id),
-            key_version: u32::from_be_bytes(key_version),
-            header,
-            commitment,
-            ciphertext,
-            tag: *tag,
-        })
+        let kind = FrameKind::from_repr(header[5]).ok_or(DecryptError::UnknownKind(header[5]))?;
+        let key_id = KeyId::from_bytes(*header[6..].first_chunk().ok_or(truncated)?);
+        let key_version = u32::from_be_bytes(*header[22..].first_chunk().ok_or(truncated)?);
+        Ok(Self { kind, key_id, key_version, header, commitment, ciphertext, tag: *tag })
+    }
+
+    /// Verifies a frame's kind, key and commitment, and returns the message key and associated data that decrypt its body.
+    fn verify_head(&self, key: &DataKey, context: &FrameContext) -> DecryptResult<(MessageSecrets, AssociatedData)> {
+        if self.kind != context.kind {
+            return Err(DecryptError::KindMismatch { expected: context.kind, found: self.kind });
+        }
+        let other = key.derive_other_version(self.key_version);
+        let key = other.as_ref().unwrap_or(key);
+        if self.key_id != key.id() || self.key_version != key.version() {
+            return Err(DecryptError::KeyMismatch { found: self.key_id, version: self.key_version });
+        }
+        let mut associated_data = AssociatedData::new(self.header, context);
+        let secrets = derive_message_secrets(key, &associated_data);
+        if !bool::from(secrets.commitment().as_slice().ct_eq(self.commitment)) {
+            return Err(DecryptError::Commitment);
+        }
+        associated_data.set_commitment(secrets.commitment());
+        Ok((secrets, associated_data))
     }
 }
 
@@ -472,8 +426,7 @@ fn encode_owner(owner: FrameOwner, into: &mut [u8; 17]) -> &[u8] {
     };
     into[0] = code;
     into[1..=id.len()].copy_from_slice(id);
-    let length = 1 + id.len();
-    &into[..length]
+    &into[..=id.len()]
 }
 
 #[cfg(test)]

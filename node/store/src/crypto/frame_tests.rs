@@ -6,6 +6,7 @@ use plantao_node_base::entropy::{SystemEntropy, random};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use std::time::Instant;
+use strum::VariantArray as _;
 
 fn key(byte: u8) -> DataKey {
     DataKey::from_material(Zeroizing::new([byte; 32]), 1)
@@ -75,7 +76,7 @@ fn frames_match_the_published_vectors() {
         assert_eq!(hex(key.id().as_bytes()), vector["key id"]);
         assert_eq!(hex(key.digest_key()), vector["key.id"]);
         let object = unhex(&vector["object id"]);
-        let kind = FrameKind::from_code(vector["kind"].parse().unwrap()).unwrap();
+        let kind = FrameKind::from_repr(vector["kind"].parse().unwrap()).unwrap();
         let context = FrameContext {
             cluster: vector["cluster id"].parse().unwrap(),
             owner: owner_of(&vector["owner"]),
@@ -231,7 +232,7 @@ fn frame_with_an_unknown_algorithm_or_kind_is_refused_as_unknown() {
 
 #[test]
 fn only_frames_with_personal_data_are_padded() {
-    for kind in FrameKind::ALL {
+    for kind in FrameKind::VARIANTS {
         let describes_a_person = (*kind as u8) < 16;
         assert_eq!(kind.is_padded(), describes_a_person, "{kind:?}");
         for length in [0, 1, 251, 252, 253, 508, 509, 5_000] {
@@ -245,7 +246,7 @@ fn only_frames_with_personal_data_are_padded() {
             }
             assert_eq!(*open(&key(1), &context(*kind), &frame).unwrap(), plaintext);
         }
-        assert_eq!(FrameKind::from_code(*kind as u8), Some(*kind));
+        assert_eq!(FrameKind::from_repr(*kind as u8), Some(*kind));
     }
 }
 
@@ -275,10 +276,10 @@ proptest! {
         plaintext in proptest::collection::vec(any::<u8>(), 0..3_000),
         object in proptest::collection::vec(any::<u8>(), 0..700),
         version: u64,
-        kind in 0..FrameKind::ALL.len(),
+        kind in 0..FrameKind::VARIANTS.len(),
     ) {
         let key = DataKey::from_material(Zeroizing::new(material), 1);
-        let context = FrameContext { object: &object, object_version: version, ..context(FrameKind::ALL[kind]) };
+        let context = FrameContext { object: &object, object_version: version, ..context(FrameKind::VARIANTS[kind]) };
         let frame = seal(&key, &context, &plaintext, &uniq);
         prop_assert_eq!(&*open(&key, &context, &frame).unwrap(), &plaintext);
     }

@@ -10,17 +10,18 @@ mod rotation;
 use super::archive_cipher::ArchiveKeys;
 use super::data_key::{DataKey, RotationSecrets};
 use super::frame::{DecryptError, FrameContext, frame_key_id, open, seal};
-use super::keys::{EpochKey, KEY_BYTES, RootKey, UnwrapError};
+use super::keys::{EpochKey, FIRST_EPOCH, KEY_BYTES, RootKey, UnwrapError};
 use super::uniq::UniqSource;
 use hmac::{Hmac, KeyInit, Mac};
+use parking_lot::RwLock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_types::keys::{KeyOwner, Sealed, Tag, WrappedKey};
 use plantao_node_types::{ClusterId, KeyId};
 use plantao_text::Phrase;
 use sha2::Sha256;
 use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use zeroize::Zeroizing;
 
 /// How many data keys stay unwrapped: a day's patients of 50 units, about 5 MiB (guessed, to be measured in use).
@@ -41,11 +42,7 @@ pub enum KeyError {
     Sealed,
     /// The root key is not the one that wraps this cluster's epoch keys.
     #[error("the root key does not open the key of epoch {epoch}")]
-    WrongRootKey {
-        epoch: u32,
-        #[source]
-        source: UnwrapError,
-    },
+    WrongRootKey { epoch: u32, source: UnwrapError },
     /// The replicated state on this node does not contain this epoch's key yet.
     #[error("the key of epoch {0} is not known here")]
     UnknownEpoch(u32),
@@ -54,29 +51,10 @@ pub enum KeyError {
     NoClusterKeys,
     /// The key cannot be unwrapped for this owner.
     #[error("data key {key} does not open")]
-    Unwrap {
-        key: KeyId,
-        #[source]
-        source: UnwrapError,
-    },
+    Unwrap { key: KeyId, source: UnwrapError },
     /// A search term must be normalised to digits first.
     #[error("a search term must be 1 to 15 digits")]
     NotDigits,
-}
-
-impl KeyError {
-    /// Returns advice for the operator.
-    pub fn help(&self) -> &'static str {
-        match self {
-            Self::Sealed => "give the node its root slot's passphrase, key file or credential and restart it",
-            Self::WrongRootKey { .. } => {
-                "use the root slot of this cluster; `plantaod inspect` names the root key's id"
-            }
-            Self::UnknownEpoch(_) | Self::NoClusterKeys => "wait until the node has caught up with the log, then retry",
-            Self::Unwrap { .. } => "run `plantaod verify`: a key's row is damaged or in the wrong place",
-            Self::NotDigits => "send the CPF or telephone number as digits only",
-        }
-    }
 }
 
 /// The kind of value from which a search token of the patient index is made.
@@ -93,6 +71,7 @@ pub struct Keyring {
     cluster: ClusterId,
     entropy: SharedEntropy,
     uniq: UniqSource,
+    /// The locks ignore panics. Every change is a single insertion, so a panic leaves no partial change.
     hierarchy: RwLock<KeyHierarchy>,
     /// The version of the data keys that encrypt new content. A cached key of another version is a cache miss.
     generation: AtomicU32,
@@ -107,23 +86,13 @@ struct KeyHierarchy {
     roots: Vec<RootKey>,
     epoch_frames: BTreeMap<u32, Sealed>,
     epochs: BTreeMap<u32, Arc<EpochKey>>,
-    search: ClusterKey,
-    tag: ClusterKey,
+    /// The search key and the tag key.
+    cluster_keys: BTreeMap<KeyOwner, WrappedKey>,
+    /// The HMACs under those of `cluster_keys` that were unwrapped.
+    macs: BTreeMap<KeyOwner, Arc<Hmac<Sha256>>>,
     /// The keys that rotations have added.
     rotated: BTreeMap<KeyOwner, WrappedKey>,
     generations: Option<Arc<RotationSecrets>>,
-}
-
-#[derive(Default)]
-struct ClusterKey {
-    wrapped: Option<WrappedKey>,
-    mac: Option<Arc<Hmac<Sha256>>>,
-}
-
-#[derive(Clone, Copy)]
-enum ClusterKeyName {
-    Search,
-    Tag,
 }
 
 impl Keyring {
@@ -150,18 +119,15 @@ impl Keyring {
 
     /// Whether the keyring lacks the root key, and therefore cannot decrypt content.
     pub fn is_sealed(&self) -> bool {
-        read_lock(&self.hierarchy).root().is_none()
+        self.hierarchy.read().root().is_err()
     }
 
     /// Installs the root key. Fails and changes nothing if an epoch key is known and `root` does not unwrap it.
     pub fn unseal(&self, root: RootKey) -> Result<(), KeyError> {
-        let mut hierarchy = write_lock(&self.hierarchy);
-        if let Some((epoch, frame)) = hierarchy.epoch_frames.last_key_value() {
-            let unwrapped = root
-                .unwrap_epoch_key(self.cluster, *epoch, frame)
-                .map_err(|source| KeyError::WrongRootKey { epoch: *epoch, source })?;
-            let epoch = *epoch;
-            hierarchy.epochs.insert(epoch, Arc::new(unwrapped));
+        let mut hierarchy = self.hierarchy.write();
+        if let Some(&epoch) = hierarchy.epoch_frames.keys().next_back() {
+            let key = hierarchy.unwrap_epoch_key(&root, self.cluster, epoch)?;
+            hierarchy.epochs.insert(epoch, key);
         }
         hierarchy.roots = vec![root];
         Ok(())
@@ -170,7 +136,7 @@ impl Keyring {
     /// Installs a wrapped epoch key from the replicated state, even without the root key. The key is unwrapped on first use. New
     /// data keys are wrapped under the highest epoch. The state's number of epochs limits how many keys are held.
     pub fn install_epoch_key(&self, epoch: u32, frame: Sealed) {
-        let mut hierarchy = write_lock(&self.hierarchy);
+        let mut hierarchy = self.hierarchy.write();
         if hierarchy.epoch_frames.get(&epoch) != Some(&frame) {
             hierarchy.epochs.remove(&epoch);
             hierarchy.epoch_frames.insert(epoch, frame);
@@ -179,35 +145,32 @@ impl Keyring {
 
     /// Installs the cluster's wrapped search key and tag key from the replicated state, even without the root key.
     pub fn install_cluster_keys(&self, search: WrappedKey, tag: WrappedKey) {
-        let mut hierarchy = write_lock(&self.hierarchy);
-        hierarchy.search = ClusterKey { wrapped: Some(search), mac: None };
-        hierarchy.tag = ClusterKey { wrapped: Some(tag), mac: None };
+        let mut hierarchy = self.hierarchy.write();
+        hierarchy.cluster_keys = BTreeMap::from([(KeyOwner::Search, search), (KeyOwner::ContentTag, tag)]);
+        hierarchy.macs.clear();
     }
 
     /// Exports the root key, for two uses only. A joining unit gets it once, over its own TLS channel, after its token,
     /// certificate and committed membership were checked. The sandbox of a drill gets it through a pipe.
     pub fn export_root_key(&self) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
-        read_lock(&self.hierarchy).root().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
+        self.hierarchy.read().root().map(RootKey::to_bytes)
     }
 
     /// Derives the keys that decrypt archives, and sign grants and reports.
     pub fn archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
-        read_lock(&self.hierarchy)
-            .root()
-            .map(|root| ArchiveKeys::derive_from_root(root, self.cluster))
-            .ok_or(KeyError::Sealed)
+        self.hierarchy.read().root().map(|root| ArchiveKeys::derive_from_root(root, self.cluster))
     }
 
     /// Unwraps a data key, which must belong to `owner`. A cached key costs only a read lock and a lookup.
     pub fn data_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<Arc<DataKey>, KeyError> {
         let shard = self.cache_shard(wrapped.key_id);
-        if let Some(key) =
-            read_lock(shard).get(owner, wrapped.key_id).filter(|key| key.version() == self.current_key_version())
+        if let Some(key) = shard.read().get(owner, wrapped.key_id)
+            && key.version() == self.current_key_version()
         {
             return Ok(key);
         }
         let key = Arc::new(self.uncached_data_key(owner, wrapped)?);
-        write_lock(shard).insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
+        shard.write().insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
         Ok(key)
     }
 
@@ -225,32 +188,24 @@ impl Keyring {
     /// Makes a data key for `owner`, wrapped under the newest epoch.
     pub fn new_data_key(&self, owner: KeyOwner) -> Result<(Arc<DataKey>, WrappedKey), KeyError> {
         let newest = {
-            let hierarchy = read_lock(&self.hierarchy);
-            if hierarchy.root().is_none() {
-                return Err(KeyError::Sealed);
-            }
-            *hierarchy.epoch_frames.keys().next_back().ok_or(KeyError::UnknownEpoch(super::keys::FIRST_EPOCH))?
+            let hierarchy = self.hierarchy.read();
+            hierarchy.root()?;
+            *hierarchy.epoch_frames.keys().next_back().ok_or(KeyError::UnknownEpoch(FIRST_EPOCH))?
         };
         let epoch = self.epoch_key(newest)?;
         let stored = DataKey::generate(&*self.entropy);
         let wrapped = epoch.wrap_key(self.cluster, owner, &stored, &*self.entropy);
         let key = Arc::new(self.derive_newest_version(stored)?);
-        write_lock(self.cache_shard(wrapped.key_id)).insert(
-            owner,
-            wrapped.key_id,
-            Arc::clone(&key),
-            self.shard_keys_max,
-        );
+        self.cache_shard(wrapped.key_id).write().insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
         Ok((key, wrapped))
     }
 
     /// Generates the next epoch's key, wrapped by the root key, for the replicated state. The caller passes it to
     /// [`Self::install_epoch_key`] once it is committed.
     pub fn generate_epoch_key(&self) -> Result<(u32, Sealed), KeyError> {
-        let hierarchy = read_lock(&self.hierarchy);
-        let root = hierarchy.root().ok_or(KeyError::Sealed)?;
-        let number =
-            hierarchy.epoch_frames.last_key_value().map_or(super::keys::FIRST_EPOCH, |(n, _)| n.saturating_add(1));
+        let hierarchy = self.hierarchy.read();
+        let root = hierarchy.root()?;
+        let number = hierarchy.epoch_frames.last_key_value().map_or(FIRST_EPOCH, |(n, _)| n.saturating_add(1));
         let key = EpochKey::generate(number, &*self.entropy);
         Ok((number, root.wrap_epoch_key(self.cluster, &key, &*self.entropy)))
     }
@@ -272,8 +227,7 @@ impl Keyring {
 
     /// HMAC-SHA-256 of a request's canonical bytes under the cluster's tag key.
     pub fn content_tag(&self, canonical: &[u8]) -> Result<Tag, KeyError> {
-        let mac = self.cluster_mac(ClusterKeyName::Tag)?;
-        Ok(compute_tag(&mac, &[CONTENT_TAG_LABEL, canonical]))
+        self.compute_tag(KeyOwner::ContentTag, &[CONTENT_TAG_LABEL, canonical])
     }
 
     /// The token by which a patient is found: HMAC-SHA-256 of the term and its digits under the cluster's search key.
@@ -282,79 +236,65 @@ impl Keyring {
         if digits.is_empty() || digits.len() > DIGITS_MAX || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
             return Err(KeyError::NotDigits);
         }
-        let mac = self.cluster_mac(ClusterKeyName::Search)?;
         let term: &[u8] = match term {
             SearchTerm::Cpf => &[1],
             SearchTerm::Phone => &[2],
         };
-        Ok(compute_tag(&mac, &[SEARCH_LABEL, term, digits.as_bytes()]))
+        self.compute_tag(KeyOwner::Search, &[SEARCH_LABEL, term, digits.as_bytes()])
     }
 
     /// Derives the id of the patient whom a source calls `label`: the first 16 bytes of an HMAC-SHA-256 under the cluster's
     /// search key. That key never changes, because all search tokens depend on it; a new epoch only rewraps it. Without the key,
     /// not even trying all CPFs reveals the label.
     pub fn derive_patient_id(&self, label: &str) -> Result<[u8; 16], KeyError> {
-        let mac = self.cluster_mac(ClusterKeyName::Search)?;
-        let Tag(tag) = compute_tag(&mac, &[PATIENT_ID_LABEL, label.as_bytes()]);
-        let mut id = [0; 16];
-        id.copy_from_slice(&tag[..16]);
-        Ok(id)
+        let Tag(tag) = self.compute_tag(KeyOwner::Search, &[PATIENT_ID_LABEL, label.as_bytes()])?;
+        Ok(*tag.first_chunk().expect("a tag has 32 bytes"))
     }
 
     /// Computes a keyed digest for people's ids, their recovery codes, or the key of their rows. `purpose` must contain no zero
     /// byte.
     pub fn account_digest(&self, purpose: &str, text: &[u8]) -> Result<Tag, KeyError> {
-        Ok(compute_tag(
-            &*self.cluster_mac(ClusterKeyName::Search)?,
-            &[b"plantao people ", purpose.as_bytes(), &[0], text],
-        ))
+        self.compute_tag(KeyOwner::Search, &[b"plantao people ", purpose.as_bytes(), &[0], text])
+    }
+
+    /// Computes the HMAC of `parts` under the search key or the tag key.
+    fn compute_tag(&self, owner: KeyOwner, parts: &[&[u8]]) -> Result<Tag, KeyError> {
+        let mut mac = Hmac::clone(&*self.cluster_mac(owner)?);
+        parts.iter().for_each(|part| mac.update(part));
+        Ok(Tag(mac.finalize().into_bytes().into()))
     }
 
     fn epoch_key(&self, number: u32) -> Result<Arc<EpochKey>, KeyError> {
-        if let Some(key) = read_lock(&self.hierarchy).epochs.get(&number) {
+        if let Some(key) = self.hierarchy.read().epochs.get(&number) {
             return Ok(Arc::clone(key));
         }
-        let former = read_lock(&self.hierarchy).rotated.get(&KeyOwner::FormerEpoch).cloned();
+        let former = self.hierarchy.read().rotated.get(&KeyOwner::FormerEpoch).cloned();
         if let Some(former) = former.filter(|former| number.checked_add(1) == Some(former.epoch)) {
-            let key =
-                Arc::new(EpochKey::from_data_key(number, self.unwrap_stored_key(KeyOwner::FormerEpoch, &former)?));
-            write_lock(&self.hierarchy).epochs.insert(number, Arc::clone(&key));
+            let key = Arc::new(EpochKey { number, key: self.unwrap_stored_key(KeyOwner::FormerEpoch, &former)? });
+            self.hierarchy.write().epochs.insert(number, Arc::clone(&key));
             return Ok(key);
         }
-        let mut hierarchy = write_lock(&self.hierarchy);
-        let root = hierarchy.root().ok_or(KeyError::Sealed)?;
-        let frame = hierarchy.epoch_frames.get(&number).ok_or(KeyError::UnknownEpoch(number))?;
-        let key = root
-            .unwrap_epoch_key(self.cluster, number, frame)
-            .map_err(|source| KeyError::WrongRootKey { epoch: number, source })?;
-        let key = Arc::new(key);
+        let mut hierarchy = self.hierarchy.write();
+        let key = hierarchy.unwrap_epoch_key(hierarchy.root()?, self.cluster, number)?;
         hierarchy.epochs.insert(number, Arc::clone(&key));
         Ok(key)
     }
 
-    fn cluster_mac(&self, name: ClusterKeyName) -> Result<Arc<Hmac<Sha256>>, KeyError> {
+    fn cluster_mac(&self, owner: KeyOwner) -> Result<Arc<Hmac<Sha256>>, KeyError> {
         let wrapped = {
-            let hierarchy = read_lock(&self.hierarchy);
-            if hierarchy.root().is_none() {
-                return Err(KeyError::Sealed);
-            }
-            let key = hierarchy.cluster_key(name);
-            if let Some(mac) = &key.mac {
+            let hierarchy = self.hierarchy.read();
+            hierarchy.root()?;
+            if let Some(mac) = hierarchy.macs.get(&owner) {
                 return Ok(Arc::clone(mac));
             }
-            key.wrapped.clone().ok_or(KeyError::NoClusterKeys)?
-        };
-        let owner = match name {
-            ClusterKeyName::Search => KeyOwner::Search,
-            ClusterKeyName::Tag => KeyOwner::ContentTag,
+            hierarchy.cluster_keys.get(&owner).cloned().ok_or(KeyError::NoClusterKeys)?
         };
         let key = self.unwrap_stored_key(owner, &wrapped)?;
         let mac = Arc::new(Hmac::new_from_slice(key.digest_key()).expect("HMAC takes a key of any length"));
-        let mut hierarchy = write_lock(&self.hierarchy);
-        let cluster_key_slot = hierarchy.cluster_key_mut(name);
+        let mut hierarchy = self.hierarchy.write();
         // Cache the result only if no other wrapped key was installed meanwhile. A later call unwraps that key.
-        if cluster_key_slot.wrapped.as_ref() == Some(&wrapped) {
-            cluster_key_slot.mac = Some(Arc::clone(&mac));
+        if hierarchy.cluster_keys.get(&owner) == Some(&wrapped) {
+            hierarchy.macs.insert(owner, Arc::clone(&mac));
         }
         Ok(mac)
     }
@@ -365,34 +305,20 @@ impl Keyring {
 }
 
 impl KeyHierarchy {
-    fn root(&self) -> Option<&RootKey> {
-        match self.epoch_frames.last_key_value().map(|(_, frame)| frame_key_id(frame.as_bytes())) {
+    /// Returns the root key in use.
+    fn root(&self) -> Result<&RootKey, KeyError> {
+        let root = match self.epoch_frames.last_key_value().map(|(_, frame)| frame_key_id(frame.as_bytes())) {
             Some(Ok((id, _))) => self.roots.iter().find(|root| root.id() == id),
             _ => self.roots.first(),
-        }
+        };
+        root.ok_or(KeyError::Sealed)
     }
 
-    fn cluster_key(&self, name: ClusterKeyName) -> &ClusterKey {
-        match name {
-            ClusterKeyName::Search => &self.search,
-            ClusterKeyName::Tag => &self.tag,
-        }
+    fn unwrap_epoch_key(&self, root: &RootKey, cluster: ClusterId, epoch: u32) -> Result<Arc<EpochKey>, KeyError> {
+        let frame = self.epoch_frames.get(&epoch).ok_or(KeyError::UnknownEpoch(epoch))?;
+        let key = root.unwrap_epoch_key(cluster, epoch, frame);
+        key.map(Arc::new).map_err(|source| KeyError::WrongRootKey { epoch, source })
     }
-
-    fn cluster_key_mut(&mut self, name: ClusterKeyName) -> &mut ClusterKey {
-        match name {
-            ClusterKeyName::Search => &mut self.search,
-            ClusterKeyName::Tag => &mut self.tag,
-        }
-    }
-}
-
-fn compute_tag(mac: &Hmac<Sha256>, parts: &[&[u8]]) -> Tag {
-    let mut mac = mac.clone();
-    for part in parts {
-        mac.update(part);
-    }
-    Tag(mac.finalize().into_bytes().into())
 }
 
 /// A cache of recently used data keys. It evicts by second chance, which is close to least recently used, so that a hit
@@ -424,24 +350,13 @@ impl KeyCacheShard {
             let Some(oldest) = self.ring.pop_front() else { break };
             match self.keys.get(&oldest) {
                 Some(cached) if cached.used.swap(false, Ordering::Relaxed) => self.ring.push_back(oldest),
-                _ => {
-                    self.keys.remove(&oldest);
-                }
+                _ => drop(self.keys.remove(&oldest)),
             }
         }
         if self.keys.insert(id, CachedKey { owner, key, used: AtomicBool::new(false) }).is_none() {
             self.ring.push_back(id);
         }
     }
-}
-
-/// Ignores lock poisoning. Every change is a single insertion, so a panic leaves no partial change.
-fn read_lock<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
-    lock.read().unwrap_or_else(PoisonError::into_inner)
-}
-
-fn write_lock<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
-    lock.write().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

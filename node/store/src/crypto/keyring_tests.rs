@@ -77,7 +77,7 @@ fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
     let node = keyring(&new, 2 * SHARDS);
     node.unseal(copy_root_key(&new.root)).unwrap();
     let all: Vec<_> = (0..200).map(|i| (patient(i), node.new_data_key(patient(i)).unwrap())).collect();
-    let held = |node: &Keyring| node.key_cache.iter().map(|shard| read_lock(shard).keys.len()).sum::<usize>();
+    let held = |node: &Keyring| node.key_cache.iter().map(|shard| shard.read().keys.len()).sum::<usize>();
     assert!(held(&node) <= 2 * SHARDS, "{}", held(&node));
     for (owner, (key, wrapped)) in &all {
         assert_eq!(node.data_key(*owner, wrapped).unwrap().id(), key.id());
@@ -86,7 +86,7 @@ fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
     }
     assert!(held(&node) <= 2 * SHARDS);
     for shard in &node.key_cache {
-        assert_eq!(read_lock(shard).keys.len(), read_lock(shard).ring.len());
+        assert_eq!(shard.read().keys.len(), shard.read().ring.len());
     }
 }
 

@@ -93,21 +93,13 @@ impl RootKey {
 
 /// Wraps the data keys of one epoch. A rotation starts a new epoch and rewraps the data keys, without re-encrypting data.
 pub struct EpochKey {
-    number: u32,
-    key: DataKey,
+    pub(super) number: u32,
+    pub(super) key: DataKey,
 }
 
 impl EpochKey {
     pub fn generate(number: u32, entropy: &dyn Entropy) -> Self {
         Self { number, key: DataKey::generate(entropy) }
-    }
-
-    pub(super) fn from_data_key(number: u32, key: DataKey) -> Self {
-        Self { number, key }
-    }
-
-    pub(super) fn data_key(&self) -> &DataKey {
-        &self.key
     }
 
     /// Returns the epoch number, which starts at 1.
@@ -128,21 +120,16 @@ impl EpochKey {
     }
 
     /// Unwraps a data key, which must be `owner`'s.
-    pub fn unwrap_key(
-        &self,
-        cluster: ClusterId,
-        owner: KeyOwner,
-        wrapped: &WrappedKey,
-    ) -> Result<DataKey, UnwrapError> {
-        if wrapped.epoch != self.number {
-            return Err(UnwrapError::EpochMismatch { epoch: self.number, found: wrapped.epoch });
+    pub fn unwrap_key(&self, cluster: ClusterId, owner: KeyOwner, key: &WrappedKey) -> Result<DataKey, UnwrapError> {
+        let WrappedKey { key_id, epoch, ref frame } = *key;
+        if epoch != self.number {
+            return Err(UnwrapError::EpochMismatch { epoch: self.number, found: epoch });
         }
-        let context = data_key_context(cluster, owner, &wrapped.key_id, self.number);
-        let key = unwrap_key(&self.key, &context, &wrapped.frame)?;
-        if key.id() == wrapped.key_id {
+        let key = unwrap_key(&self.key, &data_key_context(cluster, owner, &key_id, epoch), frame)?;
+        if key.id() == key_id {
             Ok(key)
         } else {
-            Err(UnwrapError::KeyIdMismatch { announced: wrapped.key_id, found: key.id() })
+            Err(UnwrapError::KeyIdMismatch { announced: key_id, found: key.id() })
         }
     }
 }
@@ -197,26 +184,15 @@ impl NewClusterKeys {
     }
 }
 
-fn epoch_context<'a>(cluster: ClusterId, number: &'a [u8; 4]) -> FrameContext<'a> {
-    FrameContext {
-        cluster,
-        owner: FrameOwner::Cluster,
-        object: number,
-        object_version: 0,
-        kind: FrameKind::WrappedEpochKey,
-        schema: SCHEMA,
-    }
+fn epoch_context(cluster: ClusterId, number: &[u8; 4]) -> FrameContext<'_> {
+    let kind = FrameKind::WrappedEpochKey;
+    FrameContext { cluster, owner: FrameOwner::Cluster, object: number, object_version: 0, kind, schema: SCHEMA }
 }
 
 fn data_key_context(cluster: ClusterId, owner: KeyOwner, key_id: &KeyId, epoch: u32) -> FrameContext<'_> {
-    FrameContext {
-        cluster,
-        owner: owner.into(),
-        object: key_id.as_bytes(),
-        object_version: epoch.into(),
-        kind: FrameKind::WrappedDataKey,
-        schema: SCHEMA,
-    }
+    let kind = FrameKind::WrappedDataKey;
+    let object = key_id.as_bytes();
+    FrameContext { cluster, owner: owner.into(), object, object_version: epoch.into(), kind, schema: SCHEMA }
 }
 
 pub(super) fn key_to_bytes(key: &DataKey) -> Zeroizing<[u8; KEY_BYTES]> {
@@ -227,11 +203,9 @@ pub(super) fn key_to_bytes(key: &DataKey) -> Zeroizing<[u8; KEY_BYTES]> {
 }
 
 pub(super) fn key_from_bytes(bytes: &[u8; KEY_BYTES]) -> DataKey {
-    let mut version = [0; 4];
-    version.copy_from_slice(&bytes[..4]);
     let mut material = Zeroizing::new([0; 32]);
     material.copy_from_slice(&bytes[4..]);
-    DataKey::from_material(material, u32::from_be_bytes(version))
+    DataKey::from_material(material, u32::from_be_bytes(*bytes.first_chunk().expect("a key begins with its version")))
 }
 
 fn wrap_key(wrapping_key: &DataKey, context: &FrameContext<'_>, key: &DataKey, entropy: &dyn Entropy) -> Sealed {
@@ -240,10 +214,7 @@ fn wrap_key(wrapping_key: &DataKey, context: &FrameContext<'_>, key: &DataKey, e
 
 fn unwrap_key(wrapping_key: &DataKey, context: &FrameContext<'_>, frame: &Sealed) -> Result<DataKey, UnwrapError> {
     let plaintext = open(wrapping_key, context, frame.as_bytes()).map_err(UnwrapError::Decrypt)?;
-    match <&[u8; KEY_BYTES]>::try_from(plaintext.as_slice()) {
-        Ok(bytes) => Ok(key_from_bytes(bytes)),
-        Err(_) => Err(UnwrapError::Length { bytes: plaintext.len() }),
-    }
+    plaintext.as_array().map(key_from_bytes).ok_or(UnwrapError::Length { bytes: plaintext.len() })
 }
 
 #[cfg(test)]

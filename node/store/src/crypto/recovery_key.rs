@@ -11,8 +11,7 @@
 
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_text::{Phrase, text};
-use std::fmt::Write as _;
-use zeroize::{Zeroize, Zeroizing};
+use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 const SYMBOLS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const RANDOM_BYTES: usize = 17;
@@ -43,13 +42,8 @@ pub enum RecoveryKeyError {
 }
 
 /// A recovery key. It is wiped on drop, and has no `Debug`.
+#[derive(ZeroizeOnDrop)]
 pub struct RecoveryKey([u8; RANDOM_BYTES]);
-
-impl Drop for RecoveryKey {
-    fn drop(&mut self) {
-        self.0.zeroize();
-    }
-}
 
 impl RecoveryKey {
     /// Generates a recovery key of 136 random bits.
@@ -71,7 +65,7 @@ impl RecoveryKey {
                 let bit = position * 5 + i;
                 symbol << 1 | usize::from(bits[bit / 8] >> (7 - bit % 8) & 1)
             });
-            write!(text, "{}", char::from(SYMBOLS[symbol])).expect("writing to a string cannot fail");
+            text.push(char::from(SYMBOLS[symbol]));
         }
         text
     }
@@ -102,11 +96,7 @@ impl RecoveryKey {
         }
         let mut recovery_key = Self([0; RANDOM_BYTES]);
         recovery_key.0.copy_from_slice(&bits[..RANDOM_BYTES]);
-        if checksum(&recovery_key.0) == bits[RANDOM_BYTES..] {
-            Ok(recovery_key)
-        } else {
-            Err(RecoveryKeyError::Checksum)
-        }
+        (checksum(&recovery_key.0) == bits[RANDOM_BYTES..]).then_some(recovery_key).ok_or(RecoveryKeyError::Checksum)
     }
 
     /// Returns the secret from which the recovery slot's key is derived.

@@ -58,7 +58,6 @@ pub enum SlotFileError {
     NoValidCopy {
         /// The path of the first copy.
         path: PathBuf,
-        #[source]
         source: SlotError,
     },
     /// Neither copy can be read.
@@ -66,7 +65,6 @@ pub enum SlotFileError {
     Read {
         /// The path of the first copy.
         path: PathBuf,
-        #[source]
         source: FsError,
     },
     /// A copy could not be written. Either the old slot or the new slot remains valid.
@@ -74,7 +72,6 @@ pub enum SlotFileError {
     Write {
         /// The copy that was being written.
         path: PathBuf,
-        #[source]
         source: FsError,
     },
 }
@@ -139,27 +136,20 @@ impl KeySlotFile {
 
     /// Reads both copies and returns the newest valid one. Blocking; writes nothing.
     pub fn load(&self) -> Result<LoadedSlot, SlotFileError> {
+        use CopyState::{Invalid, Missing, Unreadable, Valid};
         let path = || self.first.clone();
         let loaded = |slot, other| Ok(LoadedSlot { slot, other });
         match (read_copy(&self.first), read_copy(&self.second)) {
-            (CopyState::Valid(first), CopyState::Valid(second)) if first == second => {
-                loaded(first, UnusedSlotCopyState::Same)
-            }
-            (CopyState::Valid(first), CopyState::Valid(second)) => {
+            (Valid(first), Valid(second)) if first == second => loaded(first, UnusedSlotCopyState::Same),
+            (Valid(first), Valid(second)) => {
                 let newer = if second.owner().serial > first.owner().serial { second } else { first };
                 loaded(newer, UnusedSlotCopyState::Older)
             }
-            (CopyState::Valid(slot), CopyState::Missing) | (CopyState::Missing, CopyState::Valid(slot)) => {
-                loaded(slot, UnusedSlotCopyState::Missing)
-            }
-            (CopyState::Valid(slot), _) | (_, CopyState::Valid(slot)) => loaded(slot, UnusedSlotCopyState::Damaged),
-            (CopyState::Missing, CopyState::Missing) => Err(SlotFileError::Missing { path: path() }),
-            (CopyState::Invalid(source), _) | (_, CopyState::Invalid(source)) => {
-                Err(SlotFileError::NoValidCopy { path: path(), source })
-            }
-            (CopyState::Unreadable(source), _) | (_, CopyState::Unreadable(source)) => {
-                Err(SlotFileError::Read { path: path(), source })
-            }
+            (Valid(slot), Missing) | (Missing, Valid(slot)) => loaded(slot, UnusedSlotCopyState::Missing),
+            (Valid(slot), _) | (_, Valid(slot)) => loaded(slot, UnusedSlotCopyState::Damaged),
+            (Missing, Missing) => Err(SlotFileError::Missing { path: path() }),
+            (Invalid(source), _) | (_, Invalid(source)) => Err(SlotFileError::NoValidCopy { path: path(), source }),
+            (Unreadable(source), _) | (_, Unreadable(source)) => Err(SlotFileError::Read { path: path(), source }),
         }
     }
 }

@@ -8,7 +8,7 @@ use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_text::{Phrase, text};
 use rustix::fs::OFlags;
 use serde::Deserialize;
-use std::fs::{File, OpenOptions};
+use std::fs::OpenOptions;
 use std::io::{self, Read};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
@@ -58,11 +58,7 @@ pub enum SlotSecret {
 pub enum SlotSourceError {
     /// The file is missing or unreadable.
     #[error("{}", text!("system-cannot-read", path))]
-    Read {
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    Read { path: PathBuf, source: io::Error },
     /// The file is inside the data directory, so it would be stolen with the disk that it protects.
     #[error("{path} lies inside the data directory {data_dir}")]
     InsideDataDir {
@@ -96,6 +92,8 @@ pub enum SlotSourceError {
     CredentialName,
 }
 
+type SourceResult<T> = Result<T, SlotSourceError>;
+
 impl SlotSourceError {
     /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
@@ -124,7 +122,7 @@ impl SlotSource {
     }
 
     /// Reads the secret. Blocking.
-    pub fn read(&self, rules: SecretLocationRules<'_>) -> Result<SlotSecret, SlotSourceError> {
+    pub fn read(&self, rules: SecretLocationRules<'_>) -> SourceResult<SlotSecret> {
         match self {
             Self::PassphraseFile(path) => read_passphrase(path, rules),
             Self::KeyFile(path) => read_secret_file(path, rules, 0o077).and_then(|bytes| parse_key(path, &bytes)),
@@ -141,18 +139,16 @@ impl SlotSource {
     }
 }
 
-fn credential_path(name: &str, rules: SecretLocationRules<'_>) -> Result<PathBuf, SlotSourceError> {
+fn credential_path(name: &str, rules: SecretLocationRules<'_>) -> SourceResult<PathBuf> {
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-' | b'_');
     if name.is_empty() || name.len() > 255 || name.starts_with('.') || !name.bytes().all(allowed) {
         return Err(SlotSourceError::CredentialName);
     }
-    match rules.credentials_dir {
-        Some(directory) => Ok(directory.join(name)),
-        None => Err(SlotSourceError::NoCredentials { name: name.to_owned() }),
-    }
+    let directory = rules.credentials_dir.ok_or_else(|| SlotSourceError::NoCredentials { name: name.to_owned() })?;
+    Ok(directory.join(name))
 }
 
-fn read_passphrase(path: &Path, rules: SecretLocationRules<'_>) -> Result<SlotSecret, SlotSourceError> {
+fn read_passphrase(path: &Path, rules: SecretLocationRules<'_>) -> SourceResult<SlotSecret> {
     let bytes = read_secret_file(path, rules, 0o077)?;
     let to_error = || SlotSourceError::NotAPassphrase { path: path.to_owned() };
     let text = plantao_formats::text_file::decode_unicode(&bytes).ok_or_else(to_error)?;
@@ -165,11 +161,7 @@ fn read_passphrase(path: &Path, rules: SecretLocationRules<'_>) -> Result<SlotSe
 }
 
 /// Checks type and permissions on the open handle, so that the file cannot be swapped between the check and the read.
-fn read_secret_file(
-    path: &Path,
-    rules: SecretLocationRules<'_>,
-    forbidden_mode_bits: u32,
-) -> Result<Zeroizing<Vec<u8>>, SlotSourceError> {
+fn read_secret_file(path: &Path, rules: SecretLocationRules, forbidden_mode: u32) -> SourceResult<Zeroizing<Vec<u8>>> {
     let to_error = |source| SlotSourceError::Read { path: path.to_owned(), source };
     let canonical = path.canonicalize().map_err(to_error)?;
     // A data directory that does not exist yet holds nothing.
@@ -187,24 +179,19 @@ fn read_secret_file(
         return Err(SlotSourceError::NotAFile { path: path.to_owned() });
     }
     let mode = metadata.mode() & 0o777;
-    if mode & forbidden_mode_bits != 0 {
+    if mode & forbidden_mode != 0 {
         return Err(SlotSourceError::Exposed { path: path.to_owned(), mode });
     }
-    let bytes = read_bounded(file).map_err(to_error)?;
+    // Read at most one byte beyond the size limit. The buffer never grows, because reallocating would leave the secret in memory.
+    let mut bytes = Zeroizing::new(Vec::with_capacity(2 * SECRET_FILE_BYTES_MAX));
+    file.take(SECRET_FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes).map_err(to_error)?;
     if bytes.len() > SECRET_FILE_BYTES_MAX {
         return Err(SlotSourceError::TooLarge { path: path.to_owned() });
     }
     Ok(bytes)
 }
 
-/// Reads at most one byte beyond the size limit. The buffer never grows, because reallocating would leave the secret in memory.
-fn read_bounded(file: File) -> io::Result<Zeroizing<Vec<u8>>> {
-    let mut bytes = Zeroizing::new(Vec::with_capacity(2 * SECRET_FILE_BYTES_MAX));
-    file.take(SECRET_FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
-    Ok(bytes)
-}
-
-fn parse_key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SlotSourceError> {
+fn parse_key(path: &Path, bytes: &[u8]) -> SourceResult<SlotSecret> {
     let mut key = Zeroizing::new([0_u8; SECRET_KEY_BYTES]);
     let is_read = if bytes.len() == SECRET_KEY_BYTES {
         key.copy_from_slice(bytes);

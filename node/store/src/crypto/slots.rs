@@ -20,6 +20,7 @@ use super::keys::{KEY_BYTES, RootKey, StorageKey};
 use super::recovery_key::RecoveryKey;
 use super::slot_source::SlotSecret;
 use argon2::{Algorithm, Argon2, Params, Version};
+use bytes::BufMut as _;
 use hkdf::Hkdf;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_types::{ClusterId, NodeId};
@@ -37,7 +38,7 @@ const DIGEST_BYTES: usize = 32;
 pub const SLOT_BYTES: usize = HEAD_BYTES + FRAME_BYTES + DIGEST_BYTES;
 
 /// The key that a slot holds.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, strum::FromRepr)]
 #[repr(u8)]
 pub enum SlotPurpose {
     /// The root key, on a unit's disk.
@@ -48,22 +49,8 @@ pub enum SlotPurpose {
     Recovery = 3,
 }
 
-impl SlotPurpose {
-    fn from_code(code: u8) -> Option<Self> {
-        [Self::Root, Self::Storage, Self::Recovery].into_iter().find(|purpose| *purpose as u8 == code)
-    }
-
-    fn kind(self) -> FrameKind {
-        match self {
-            Self::Root => FrameKind::RootSlot,
-            Self::Storage => FrameKind::StorageSlot,
-            Self::Recovery => FrameKind::RecoverySlot,
-        }
-    }
-}
-
 /// The kind of secret that decrypts a slot.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, strum::FromRepr)]
 #[repr(u8)]
 pub enum SecretKind {
     /// A passphrase that people chose.
@@ -72,12 +59,6 @@ pub enum SecretKind {
     Key = 2,
     /// The recovery key.
     RecoveryPhrase = 3,
-}
-
-impl SecretKind {
-    fn from_code(code: u8) -> Option<Self> {
-        [Self::Passphrase, Self::Key, Self::RecoveryPhrase].into_iter().find(|kind| *kind as u8 == code)
-    }
 }
 
 /// The Argon2id parameters, which set the cost of one guess at a passphrase.
@@ -169,6 +150,8 @@ pub enum SlotDamage {
     Key,
 }
 
+type SlotResult<T> = Result<T, SlotError>;
+
 impl SlotError {
     /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
@@ -201,9 +184,7 @@ struct SlotHeader {
     secret: SecretKind,
     cost: PassphraseCost,
     salt: [u8; 16],
-    cluster: ClusterId,
-    node: NodeId,
-    serial: u64,
+    owner: SlotOwner,
 }
 
 /// The node that a slot belongs to, and the slot's serial number.
@@ -223,8 +204,8 @@ impl KeySlot {
         secret: &SlotSecret,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
-    ) -> Result<Self, SlotError> {
-        Self::wrap_under_slot_secret(SlotPurpose::Root, &root.to_bytes(), owner, secret, cost, entropy)
+    ) -> SlotResult<Self> {
+        Self::wrap_under_secret(SlotPurpose::Root, &root.to_bytes(), owner, secret.into(), cost, entropy)
     }
 
     /// Wraps a node's storage key.
@@ -234,8 +215,8 @@ impl KeySlot {
         secret: &SlotSecret,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
-    ) -> Result<Self, SlotError> {
-        Self::wrap_under_slot_secret(SlotPurpose::Storage, &key.to_bytes(), owner, secret, cost, entropy)
+    ) -> SlotResult<Self> {
+        Self::wrap_under_secret(SlotPurpose::Storage, &key.to_bytes(), owner, secret.into(), cost, entropy)
     }
 
     /// Wraps the root key under the recovery key. The slot belongs to no node; [`Self::encode`] gives the bytes to replicate.
@@ -245,35 +226,26 @@ impl KeySlot {
         recovery_key: &RecoveryKey,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
-    ) -> Result<Self, SlotError> {
+    ) -> SlotResult<Self> {
         let owner = SlotOwner { cluster, node: NodeId(0), serial: 1 };
         let secret = SecretBytes { kind: SecretKind::RecoveryPhrase, bytes: recovery_key.secret_bytes() };
         Self::wrap_under_secret(SlotPurpose::Recovery, &root.to_bytes(), owner, secret, cost, entropy)
     }
 
     /// Unwraps the root key of a unit.
-    pub fn unwrap_root_key(&self, cluster: ClusterId, node: NodeId, secret: &SlotSecret) -> Result<RootKey, SlotError> {
+    pub fn unwrap_root_key(&self, cluster: ClusterId, node: NodeId, secret: &SlotSecret) -> SlotResult<RootKey> {
         self.check_owner(SlotPurpose::Root, cluster, node)?;
-        Ok(RootKey::from_bytes(&*self.unwrap_key(SecretBytes::from_slot_secret(secret))?))
+        Ok(RootKey::from_bytes(&*self.unwrap_key(secret.into())?))
     }
 
     /// Unwraps a node's storage key.
-    pub fn unwrap_storage_key(
-        &self,
-        cluster: ClusterId,
-        node: NodeId,
-        secret: &SlotSecret,
-    ) -> Result<StorageKey, SlotError> {
+    pub fn unwrap_storage_key(&self, cluster: ClusterId, node: NodeId, secret: &SlotSecret) -> SlotResult<StorageKey> {
         self.check_owner(SlotPurpose::Storage, cluster, node)?;
-        Ok(StorageKey::from_bytes(&*self.unwrap_key(SecretBytes::from_slot_secret(secret))?))
+        Ok(StorageKey::from_bytes(&*self.unwrap_key(secret.into())?))
     }
 
     /// Unwraps the root key with the recovery key.
-    pub fn unwrap_with_recovery_key(
-        &self,
-        cluster: ClusterId,
-        recovery_key: &RecoveryKey,
-    ) -> Result<RootKey, SlotError> {
+    pub fn unwrap_with_recovery_key(&self, cluster: ClusterId, recovery_key: &RecoveryKey) -> SlotResult<RootKey> {
         self.check_owner(SlotPurpose::Recovery, cluster, NodeId(0))?;
         let secret = SecretBytes { kind: SecretKind::RecoveryPhrase, bytes: recovery_key.secret_bytes() };
         Ok(RootKey::from_bytes(&*self.unwrap_key(secret)?))
@@ -288,60 +260,34 @@ impl KeySlot {
     }
 
     pub fn owner(&self) -> SlotOwner {
-        SlotOwner { cluster: self.head.cluster, node: self.head.node, serial: self.head.serial }
+        self.head.owner
     }
 
     /// Encodes the slot as [`SLOT_BYTES`] bytes, for a file or for the replicated recovery slot.
     pub fn encode(&self) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(SLOT_BYTES);
-        bytes.extend_from_slice(&self.head.encode());
-        bytes.extend_from_slice(&self.frame);
-        let digest = blake3::hash(&bytes);
-        bytes.extend_from_slice(digest.as_bytes());
-        bytes
+        let body = [&self.head.encode()[..], &self.frame].concat();
+        [&body[..], blake3::hash(&body).as_bytes()].concat()
     }
 
     /// Decodes a slot. No input causes a panic.
-    pub fn decode(bytes: &[u8]) -> Result<Self, SlotError> {
+    pub fn decode(bytes: &[u8]) -> SlotResult<Self> {
         let damaged = SlotError::Damaged;
-        if !bytes.starts_with(&MAGIC) {
-            return Err(damaged(if bytes.len() < MAGIC.len() {
-                SlotDamage::Length(bytes.len())
-            } else {
-                SlotDamage::Magic
-            }));
+        let wrong_length = || damaged(SlotDamage::Length(bytes.len()));
+        if *bytes.first_chunk().ok_or_else(wrong_length)? != MAGIC {
+            return Err(damaged(SlotDamage::Magic));
         }
-        let Some((body, digest)) = bytes.split_last_chunk::<DIGEST_BYTES>() else {
-            return Err(damaged(SlotDamage::Length(bytes.len())));
-        };
+        let (body, digest) = bytes.split_last_chunk::<DIGEST_BYTES>().ok_or_else(wrong_length)?;
         // Check the digest first: it also covers a later version's slot, which may have another length.
         if *digest != *blake3::hash(body).as_bytes() {
-            let right_length = bytes.len() == SLOT_BYTES;
-            return Err(damaged(if right_length { SlotDamage::Digest } else { SlotDamage::Length(bytes.len()) }));
+            return Err(if bytes.len() == SLOT_BYTES { damaged(SlotDamage::Digest) } else { wrong_length() });
         }
-        match body.get(4) {
-            Some(&VERSION) => {}
-            Some(&other) => return Err(SlotError::UnknownVersion(other)),
-            None => return Err(damaged(SlotDamage::Length(bytes.len()))),
+        let version = *body.get(4).ok_or_else(wrong_length)?;
+        if version != VERSION {
+            return Err(SlotError::UnknownVersion(version));
         }
-        let Some((head, frame)) =
-            body.split_first_chunk::<HEAD_BYTES>().filter(|(_, frame)| frame.len() == FRAME_BYTES)
-        else {
-            return Err(damaged(SlotDamage::Length(bytes.len())));
-        };
+        let (head, frame) = body.split_first_chunk().filter(|_| bytes.len() == SLOT_BYTES).ok_or_else(wrong_length)?;
         let head = SlotHeader::decode(head).ok_or(damaged(SlotDamage::Head))?;
         Ok(Self { head, frame: frame.to_vec() })
-    }
-
-    fn wrap_under_slot_secret(
-        purpose: SlotPurpose,
-        key: &[u8; KEY_BYTES],
-        owner: SlotOwner,
-        secret: &SlotSecret,
-        cost: PassphraseCost,
-        entropy: &dyn Entropy,
-    ) -> Result<Self, SlotError> {
-        Self::wrap_under_secret(purpose, key, owner, SecretBytes::from_slot_secret(secret), cost, entropy)
     }
 
     fn wrap_under_secret(
@@ -351,30 +297,28 @@ impl KeySlot {
         secret: SecretBytes<'_>,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
-    ) -> Result<Self, SlotError> {
-        let SlotOwner { cluster, node, serial } = owner;
-        let salt = random(entropy);
-        let head = SlotHeader { purpose, secret: secret.kind, cost, salt, cluster, node, serial };
+    ) -> SlotResult<Self> {
+        let head = SlotHeader { purpose, secret: secret.kind, cost, salt: random(entropy), owner };
         let frame =
             seal(&head.derive_wrapping_key(secret)?, &head.frame_context(&head.encode()), key, &random(entropy));
         Ok(Self { head, frame })
     }
 
-    fn check_owner(&self, purpose: SlotPurpose, cluster: ClusterId, node: NodeId) -> Result<(), SlotError> {
+    fn check_owner(&self, purpose: SlotPurpose, cluster: ClusterId, node: NodeId) -> SlotResult<()> {
         let head = &self.head;
         if head.purpose != purpose {
             return Err(SlotError::OtherPurpose { expected: purpose, found: head.purpose });
         }
-        if head.cluster != cluster {
-            return Err(SlotError::OtherCluster { expected: cluster, found: head.cluster });
+        if head.owner.cluster != cluster {
+            return Err(SlotError::OtherCluster { expected: cluster, found: head.owner.cluster });
         }
-        if head.node != node {
-            return Err(SlotError::OtherNode { expected: node, found: head.node });
+        if head.owner.node != node {
+            return Err(SlotError::OtherNode { expected: node, found: head.owner.node });
         }
         Ok(())
     }
 
-    fn unwrap_key(&self, secret: SecretBytes<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
+    fn unwrap_key(&self, secret: SecretBytes<'_>) -> SlotResult<Zeroizing<[u8; KEY_BYTES]>> {
         match self.unwrap_with_exact_secret(secret) {
             // Programs up to format level 4 treated a file's byte order mark as part of the passphrase.
             Err(SlotError::WrongSecret) if secret.kind == SecretKind::Passphrase => {
@@ -385,22 +329,20 @@ impl KeySlot {
         }
     }
 
-    fn unwrap_with_exact_secret(&self, secret: SecretBytes<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
+    fn unwrap_with_exact_secret(&self, secret: SecretBytes<'_>) -> SlotResult<Zeroizing<[u8; KEY_BYTES]>> {
         if secret.kind != self.head.secret {
             return Err(SlotError::OtherSecretKind { expected: self.head.secret, given: secret.kind });
         }
         let wrapping_key = self.head.derive_wrapping_key(secret)?;
-        let plaintext = match open(&wrapping_key, &self.head.frame_context(&self.head.encode()), &self.frame) {
-            Ok(plaintext) => plaintext,
-            Err(DecryptError::KeyMismatch { .. }) => return Err(SlotError::WrongSecret),
-            Err(_) => return Err(SlotError::Damaged(SlotDamage::Key)),
-        };
-        let mut key = Zeroizing::new([0; KEY_BYTES]);
-        if plaintext.len() != KEY_BYTES {
-            return Err(SlotError::Damaged(SlotDamage::Key));
+        match open(&wrapping_key, &self.head.frame_context(&self.head.encode()), &self.frame) {
+            Ok(plaintext) if plaintext.len() == KEY_BYTES => {
+                let mut key = Zeroizing::new([0; KEY_BYTES]);
+                key.copy_from_slice(&plaintext);
+                Ok(key)
+            }
+            Err(DecryptError::KeyMismatch { .. }) => Err(SlotError::WrongSecret),
+            _ => Err(SlotError::Damaged(SlotDamage::Key)),
         }
-        key.copy_from_slice(&plaintext);
-        Ok(key)
     }
 }
 
@@ -410,8 +352,8 @@ struct SecretBytes<'a> {
     bytes: &'a [u8],
 }
 
-impl<'a> SecretBytes<'a> {
-    fn from_slot_secret(secret: &'a SlotSecret) -> Self {
+impl<'a> From<&'a SlotSecret> for SecretBytes<'a> {
+    fn from(secret: &'a SlotSecret) -> Self {
         match secret {
             SlotSecret::Passphrase(text) => Self { kind: SecretKind::Passphrase, bytes: text.as_bytes() },
             SlotSecret::Key(bytes) => Self { kind: SecretKind::Key, bytes: &**bytes },
@@ -422,21 +364,17 @@ impl<'a> SecretBytes<'a> {
 impl SlotHeader {
     fn encode(&self) -> [u8; HEAD_BYTES] {
         let mut bytes = [0; HEAD_BYTES];
-        let mut offset = 0;
-        let mut push = |field: &[u8]| {
-            bytes[offset..offset + field.len()].copy_from_slice(field);
-            offset += field.len();
-        };
-        push(&MAGIC);
-        push(&[VERSION, self.purpose as u8, self.secret as u8, 0]);
-        push(&self.cost.memory_kib.to_be_bytes());
-        push(&self.cost.passes.to_be_bytes());
-        push(&self.cost.lanes.to_be_bytes());
-        push(&self.salt);
-        push(self.cluster.as_bytes());
-        push(&self.node.get().to_be_bytes());
-        push(&self.serial.to_be_bytes());
-        push(&(FRAME_BYTES as u32).to_be_bytes());
+        let mut rest = bytes.as_mut_slice();
+        rest.put_slice(&MAGIC);
+        rest.put_slice(&[VERSION, self.purpose as u8, self.secret as u8, 0]);
+        rest.put_u32(self.cost.memory_kib);
+        rest.put_u32(self.cost.passes);
+        rest.put_u32(self.cost.lanes);
+        rest.put_slice(&self.salt);
+        rest.put_slice(self.owner.cluster.as_bytes());
+        rest.put_u64(self.owner.node.get());
+        rest.put_u64(self.owner.serial);
+        rest.put_u32(FRAME_BYTES as u32);
         bytes
     }
 
@@ -445,28 +383,27 @@ impl SlotHeader {
         let number = |offset: usize| -> Option<u32> { Some(u32::from_be_bytes(*bytes.get(offset..)?.first_chunk()?)) };
         let long = |offset: usize| -> Option<u64> { Some(u64::from_be_bytes(*bytes.get(offset..)?.first_chunk()?)) };
         let head = Self {
-            purpose: SlotPurpose::from_code(bytes[5])?,
-            secret: SecretKind::from_code(bytes[6])?,
+            purpose: SlotPurpose::from_repr(bytes[5])?,
+            secret: SecretKind::from_repr(bytes[6])?,
             cost: PassphraseCost { memory_kib: number(8)?, passes: number(12)?, lanes: number(16)? },
             salt: array(20)?,
-            cluster: ClusterId::from_bytes(array(36)?),
-            node: NodeId(long(52)?),
-            serial: long(60)?,
+            owner: SlotOwner { cluster: ClusterId::from_bytes(array(36)?), node: NodeId(long(52)?), serial: long(60)? },
         };
         // Encoding again also checks the reserved byte and the frame's length.
         (head.cost.is_within_cost_limits() && head.encode() == *bytes).then_some(head)
     }
 
     fn frame_context<'a>(&self, head: &'a [u8; HEAD_BYTES]) -> FrameContext<'a> {
-        let owner = match self.purpose {
-            SlotPurpose::Recovery => FrameOwner::Cluster,
-            SlotPurpose::Root | SlotPurpose::Storage => FrameOwner::Node(self.node),
+        let SlotOwner { cluster, node, serial } = self.owner;
+        let (owner, kind) = match self.purpose {
+            SlotPurpose::Root => (FrameOwner::Node(node), FrameKind::RootSlot),
+            SlotPurpose::Storage => (FrameOwner::Node(node), FrameKind::StorageSlot),
+            SlotPurpose::Recovery => (FrameOwner::Cluster, FrameKind::RecoverySlot),
         };
-        let kind = self.purpose.kind();
-        FrameContext { cluster: self.cluster, owner, object: head, object_version: self.serial, kind, schema: SCHEMA }
+        FrameContext { cluster, owner, object: head, object_version: serial, kind, schema: SCHEMA }
     }
 
-    fn derive_wrapping_key(&self, secret: SecretBytes<'_>) -> Result<DataKey, SlotError> {
+    fn derive_wrapping_key(&self, secret: SecretBytes<'_>) -> SlotResult<DataKey> {
         let mut material = Zeroizing::new([0_u8; 32]);
         match secret.kind {
             SecretKind::Key => Hkdf::<Sha256>::from_prk(secret.bytes)

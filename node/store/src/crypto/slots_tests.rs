@@ -47,9 +47,9 @@ fn each_slot_decrypts_with_its_own_secret() {
 fn slot_whose_passphrase_had_a_byte_order_mark_opens_without_the_mark() {
     let root = RootKey::generate(ENTROPY);
     let slot = root_slot(&root, &passphrase("\u{feff}salva no Bloco de Notas"));
-    assert!(slot.unwrap_key(SecretBytes::from_slot_secret(&passphrase("salva no Bloco de Notas"))).is_ok());
+    assert!(slot.unwrap_key(SecretBytes::from(&passphrase("salva no Bloco de Notas"))).is_ok());
     assert!(matches!(
-        slot.unwrap_key(SecretBytes::from_slot_secret(&passphrase("outra senha comprida"))),
+        slot.unwrap_key(SecretBytes::from(&passphrase("outra senha comprida"))),
         Err(SlotError::WrongSecret)
     ));
 }

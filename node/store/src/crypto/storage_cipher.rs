@@ -11,7 +11,7 @@
 
 use super::compact_row_cipher;
 use super::compact_row_cipher::CompactRowCipher;
-use super::frame::{DecryptError, FrameContext, FrameKind, FrameOwner, open, seal as seal_frame};
+use super::frame::{DecryptResult, FrameContext, FrameKind, FrameOwner, open, seal as seal_frame};
 use super::keys::StorageKey;
 use super::uniq::UniqSource;
 use crate::storage::keyspaces::SNAPSHOT_PART_PREFIX;
@@ -60,14 +60,8 @@ impl StorageCipher {
         seal_frame(self.key.data_key(), &self.frame_context(kind, object, version), plaintext, &uniq)
     }
 
-    fn decrypt_object(
-        &self,
-        kind: FrameKind,
-        object: &[u8],
-        version: u64,
-        ciphertext: &[u8],
-    ) -> Result<Vec<u8>, DecryptError> {
-        let mut plaintext = open(self.key.data_key(), &self.frame_context(kind, object, version), ciphertext)?;
+    fn decrypt_object(&self, kind: FrameKind, object: &[u8], version: u64, frame: &[u8]) -> DecryptResult<Vec<u8>> {
+        let mut plaintext = open(self.key.data_key(), &self.frame_context(kind, object, version), frame)?;
         // The plaintext need not be wiped, because the storage layer also keeps it in ordinary buffers before encryption.
         Ok(std::mem::take(&mut *plaintext))
     }
@@ -129,7 +123,7 @@ impl JournalCipher {
     }
 
     /// Decrypts entry number `sequence`.
-    pub fn decrypt(&self, sequence: u64, ciphertext: &[u8]) -> Result<Vec<u8>, DecryptError> {
+    pub fn decrypt(&self, sequence: u64, ciphertext: &[u8]) -> DecryptResult<Vec<u8>> {
         self.storage.decrypt_object(FrameKind::JournalEntry, self.journal.as_bytes(), sequence, ciphertext)
     }
 }
@@ -138,6 +132,7 @@ impl JournalCipher {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::crypto::DecryptError;
     use plantao_node_base::entropy::SystemEntropy;
 
     fn test_cipher(bytes: u8, cluster: u8, node: u64) -> StorageCipher {

@@ -28,11 +28,7 @@ pub enum LockError {
     Held { path: PathBuf },
     /// The lock file cannot be opened or locked.
     #[error("{}", text!("store-lock-io", path))]
-    Io {
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    Io { path: PathBuf, source: io::Error },
 }
 
 impl DirectoryLock {

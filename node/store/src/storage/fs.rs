@@ -23,7 +23,6 @@ pub enum FsError {
         /// The failed step, as a verb for the error message.
         operation: &'static str,
         path: PathBuf,
-        #[source]
         source: io::Error,
     },
     /// The file exceeds the caller's size limit.
@@ -53,17 +52,23 @@ pub fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(TEMPORARY_SUFFIX);
     let temporary = path.with_file_name(name);
-    let mut file = OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(&temporary)
-        .map_err(io_error("create", &temporary))?;
+    let mut file = create_private_file(&temporary)?;
     file.write_all(bytes).map_err(io_error("write", &temporary))?;
     file.sync_data().map_err(io_error("sync", &temporary))?;
     drop(file);
     rename_durably(&temporary, path)
+}
+
+/// Creates or empties a file that only this user may read.
+pub(crate) fn create_private_file(path: &Path) -> Result<File, FsError> {
+    OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path).map_err(io_error("create", path))
+}
+
+/// Returns the paths in a directory, sorted by name.
+pub(crate) fn list_dir(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut paths = fs::read_dir(dir)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+    paths.sort();
+    Ok(paths)
 }
 
 /// Overwrites a file in place from offset `from`, and syncs it. Recovery uses this to rewrite bytes that it has read and
@@ -143,10 +148,7 @@ pub fn check_owner_only_file(path: &Path) -> Result<(), FsError> {
 
 /// Returns the directory of `path`, or `.` for a bare file name.
 fn parent(path: &Path) -> &Path {
-    match path.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => parent,
-        _ => Path::new("."),
-    }
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 /// The data directory of one node, and the paths inside it.
@@ -164,17 +166,9 @@ impl DataDir {
     /// Creates the root and every named directory except `log_dir`, which [`Wal::create`](crate::storage) makes:
     /// a log directory that appeared by itself would look like a log that was lost.
     pub fn create(&self) -> Result<(), FsError> {
-        for path in [
-            self.root.clone(),
-            self.state_dir(),
-            self.snapshots_dir(),
-            self.slots_dir(),
-            self.journal_dir(),
-            self.chunks_dir(),
-        ] {
-            create_dir_durably(&path)?;
-        }
-        Ok(())
+        create_dir_durably(&self.root)?;
+        let named = [self.state_dir(), self.snapshots_dir(), self.slots_dir(), self.journal_dir(), self.chunks_dir()];
+        named.iter().try_for_each(|path| create_dir_durably(path))
     }
 
     /// Locks the directory for this process.

@@ -41,12 +41,12 @@ pub fn is_rules_row_key(key: &[u8]) -> bool {
 /// Key of part `part` of the row `key`. The length in front keeps one row's parts apart from those of a longer key.
 pub fn part_key(key: &[u8], part: u16) -> Vec<u8> {
     let length = u16::try_from(key.len()).expect("domain keys are at most KEY_BYTES_MAX long");
-    let mut bytes = Vec::with_capacity(key.len() + 5);
-    bytes.push(PART_PREFIX);
-    bytes.extend_from_slice(&length.to_be_bytes());
-    bytes.extend_from_slice(key);
-    bytes.extend_from_slice(&part.to_be_bytes());
-    bytes
+    [&[PART_PREFIX][..], &length.to_be_bytes(), key, &part.to_be_bytes()].concat()
+}
+
+/// Returns the smallest key greater than `key`.
+pub(crate) fn next_key(key: &[u8]) -> Vec<u8> {
+    [key, &[0]].concat()
 }
 
 /// Returns the context to which the encryption of part `part` of snapshot `id` is bound.

@@ -45,18 +45,13 @@ pub trait ExternalLog: Send + Sync + 'static {
 }
 
 /// A handle to the open Raft log. Cheap to clone.
-#[derive(Clone)]
+#[derive(Clone, derive_more::From)]
 pub enum RaftLog {
     /// The log on disk.
+    #[from]
     Wal(Wal),
     /// A log that the caller supplies, as the simulation does.
     External(Arc<dyn ExternalLog>),
-}
-
-impl From<Wal> for RaftLog {
-    fn from(wal: Wal) -> Self {
-        Self::Wal(wal)
-    }
 }
 
 impl fmt::Debug for RaftLog {

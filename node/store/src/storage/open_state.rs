@@ -10,18 +10,16 @@
 //! state/OPENING           one byte for each start that has not got through its scan yet
 //! ```
 
-use super::fs::{FsError, create_dir_durably, io_error, remove_durably, sync_dir};
+pub use super::state::StateOptions;
+
+use super::fs::{FsError, create_dir_durably, io_error, list_dir, remove_durably, sync_dir};
 use super::snapshot::{self, PART_BYTES_MAX, SnapshotStore};
-use super::state::checkpoint::{CheckpointFile, CheckpointRecord, StateOwner};
-use super::state::encrypted::{DISTRUST_FILE, EncryptedState, FrozenRows, OpenedEngine};
-use super::state::instance::{EngineInstance, EngineOpener, NoRows, generation_dir, read_meta};
-use super::state::row_cipher::RowCipher;
-use super::state::scanner::{ScanResult, scan_rows, scan_without_history};
-use super::state::{
-    EngineKind, EntryId, Error, RowSource, RowsVerification, StateMeta, StateStore, checkpoint, instance, rows,
-};
+use super::state::checkpoint::{CheckpointFile, CheckpointRecord, LoadedCheckpoint, StateOwner};
+use super::state::encrypted::{DISTRUST_FILE, EncryptedState};
+use super::state::instance::{EngineInstance, EngineOpener, generation_dir};
+use super::state::scanner::{RowScanner, ScanResult};
+use super::state::{EngineKind, EntryId, Error, RowSource, RowsVerification, StateMeta, StateStore, instance};
 use super::threads::Parallelism;
-use plantao_node_types::schema::RowSchema;
 use plantao_node_types::{ClusterId, NodeId};
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
@@ -36,20 +34,7 @@ const OPEN_ATTEMPTS_MAX: u64 = 3;
 const CHECKPOINT_FILE: &str = "CHECKPOINT";
 const OPENING_FILE: &str = "OPENING";
 
-/// How to open the state.
-#[derive(Clone)]
-pub struct StateOptions {
-    /// The directory `state/`.
-    pub dir: PathBuf,
-    /// The cluster, node and incarnation that the state must belong to.
-    pub owner: StateOwner,
-    /// The configured engine. A directory of the other engine is converted.
-    pub engine: EngineKind,
-    /// Encrypts rows with the node's storage key.
-    pub cipher: Arc<dyn RowCipher>,
-    /// Describes the state machine's rows.
-    pub schema: &'static RowSchema,
-}
+type OpenResult<T> = Result<T, OpenStateError>;
 
 /// An open state store, and how the start obtained it.
 pub struct OpenedState {
@@ -162,9 +147,9 @@ pub enum OpenStateError {
 }
 
 /// The files that a start found in the state directory.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct StateDirectoryContents {
-    checkpoint: CheckpointStatus,
+struct DirectoryContents {
+    /// The generation that a valid CHECKPOINT names.
+    checkpointed_generation: Option<u64>,
     /// The numbers of the engine directories, in ascending order.
     generations: Vec<u64>,
     has_distrust_marker: bool,
@@ -172,55 +157,42 @@ pub(crate) struct StateDirectoryContents {
     has_snapshot: bool,
 }
 
-#[derive(Clone, PartialEq, Eq, Debug)]
-enum CheckpointStatus {
-    Missing,
-    Damaged,
-    Valid(CheckpointRecord),
-}
-
 /// The action that a start takes on the state directory.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum OpenPlan {
+enum OpenPlan {
     Create,
     /// Scan the generation that the record names, and trust it if the scan matches.
-    Verify(CheckpointRecord),
+    Verify(Box<CheckpointFile>),
     Rebuild(RebuildReason),
-    RefuseForeign {
-        cluster: ClusterId,
-        node: NodeId,
-    },
-    RefuseIncarnation {
-        found: u64,
-    },
 }
 
 /// Decides whether to create, verify, rebuild or refuse the state. Does no I/O.
-pub(crate) fn plan_opening(contents: &StateDirectoryContents, owner: &StateOwner) -> OpenPlan {
-    let record = match &contents.checkpoint {
-        CheckpointStatus::Missing if contents.generations.is_empty() && !contents.has_snapshot => {
-            return OpenPlan::Create;
+fn plan_opening(
+    checkpoint: LoadedCheckpoint,
+    contents: &DirectoryContents,
+    owner: &StateOwner,
+) -> OpenResult<OpenPlan> {
+    let file = match checkpoint {
+        LoadedCheckpoint::Missing if contents.generations.is_empty() && !contents.has_snapshot => {
+            return Ok(OpenPlan::Create);
         }
-        CheckpointStatus::Missing => return OpenPlan::Rebuild(RebuildReason::CheckpointMissing),
-        CheckpointStatus::Damaged => return OpenPlan::Rebuild(RebuildReason::CheckpointDamaged),
-        CheckpointStatus::Valid(record) => record,
+        LoadedCheckpoint::Missing => return Ok(OpenPlan::Rebuild(RebuildReason::CheckpointMissing)),
+        LoadedCheckpoint::Damaged => return Ok(OpenPlan::Rebuild(RebuildReason::CheckpointDamaged)),
+        LoadedCheckpoint::Valid(file) => file,
     };
-    if record.owner.cluster != owner.cluster || record.owner.node != owner.node {
-        return OpenPlan::RefuseForeign { cluster: record.owner.cluster, node: record.owner.node };
+    let StateOwner { cluster, node, incarnation } = file.record.owner;
+    if cluster != owner.cluster || node != owner.node {
+        Err(OpenStateError::Foreign { cluster, node })
+    } else if incarnation > owner.incarnation {
+        Err(OpenStateError::NewerIncarnation { found: incarnation, ours: owner.incarnation })
+    } else if contents.has_distrust_marker {
+        Ok(OpenPlan::Rebuild(RebuildReason::DistrustMarker))
+    } else if !contents.generations.contains(&file.record.generation) {
+        Ok(OpenPlan::Rebuild(RebuildReason::DirectoryMissing))
+    } else if contents.open_attempts >= OPEN_ATTEMPTS_MAX {
+        Ok(OpenPlan::Rebuild(RebuildReason::NeverOpened { attempts: contents.open_attempts }))
+    } else {
+        Ok(OpenPlan::Verify(file))
     }
-    if record.owner.incarnation > owner.incarnation {
-        return OpenPlan::RefuseIncarnation { found: record.owner.incarnation };
-    }
-    if contents.has_distrust_marker {
-        return OpenPlan::Rebuild(RebuildReason::DistrustMarker);
-    }
-    if !contents.generations.contains(&record.generation) {
-        return OpenPlan::Rebuild(RebuildReason::DirectoryMissing);
-    }
-    if contents.open_attempts >= OPEN_ATTEMPTS_MAX {
-        return OpenPlan::Rebuild(RebuildReason::NeverOpened { attempts: contents.open_attempts });
-    }
-    OpenPlan::Verify(record.clone())
 }
 
 /// Compares the engine's meta row with the copy in CHECKPOINT.
@@ -260,7 +232,8 @@ pub struct UnverifiedState {
     /// Until [`UnverifiedState::verify`] succeeds, the store returns its meta but no rows.
     pub store: Arc<dyn StateStore>,
     options: StateOptions,
-    record: CheckpointRecord,
+    /// The engine that wrote the rows.
+    stored_engine: EngineKind,
     stale_generations: Vec<u64>,
     instance: Arc<EngineInstance>,
     state: Arc<EncryptedState>,
@@ -281,7 +254,7 @@ pub enum VerifyError {
 impl UnverifiedState {
     /// Whether the rows are in another engine than the configured one. They must then be converted after verification.
     pub fn needs_engine_conversion(&self) -> bool {
-        self.record.engine != self.options.engine
+        self.stored_engine != self.options.engine
     }
 
     /// Returns the format level of the rows. This row is read before the others, because a program that is too old for the level
@@ -291,7 +264,7 @@ impl UnverifiedState {
     /// The row is damaged, so the state is too.
     pub fn read_format_level(&self) -> Result<u32, Error> {
         let key = (self.options.schema.level_key)();
-        let value = rows::get_row(self.instance.engine(), &*self.options.cipher, &key)?;
+        let value = self.instance.rows().get_row(&key)?;
         self.options.schema.decode_format_level(value).map_err(|_| Error::Damaged { prefix: key[0] })
     }
 
@@ -308,11 +281,8 @@ impl UnverifiedState {
     /// The rows differ from those that were written, or a file operation fails.
     pub fn verify(self, snapshots: &SnapshotStore) -> Result<(), VerifyError> {
         let verification = self.store.verification();
-        let meta = self.store.meta();
-        let verified = self
-            .verify_rows(&verification, &meta)
-            .map_err(VerifyError::Untrusted)
-            .and_then(|()| Ok(self.remove_leftovers(snapshots)?));
+        let verified = self.verify_rows(&verification, &self.store.meta()).map_err(VerifyError::Untrusted);
+        let verified = verified.and_then(|()| Ok(self.remove_leftovers(snapshots)?));
         match verified {
             Ok(()) => verification.mark_verified(),
             Err(_) => verification.mark_failed(),
@@ -321,19 +291,15 @@ impl UnverifiedState {
     }
 
     fn verify_rows(&self, verification: &RowsVerification, meta: &StateMeta) -> Result<(), RebuildReason> {
-        let engine = self.instance.engine();
-        let cipher = &*self.options.cipher;
-        let schema = self.options.schema;
-        let failed = |error| rebuild_reason(&error);
+        let scanner = RowScanner { engine: self.instance.rows(), schema: self.options.schema, meta, verification };
         if self.defers_history
-            && let Some(stored_checksum) =
-                scan_without_history(engine, cipher, schema, meta, verification).map_err(failed)?
+            && let Some(stored_checksum) = scanner.scan_without_history()?
         {
-            *self.instance.checksum() = stored_checksum;
-            return self.state.history_check().begin(&self.instance, cipher).map_err(failed);
+            *self.instance.checksum.lock() = stored_checksum;
+            return Ok(self.state.history_check().begin(&self.instance)?);
         }
-        let scan = scan_rows(engine, cipher, schema, meta, verification).map_err(failed)?;
-        *self.instance.checksum() = scan.checksum;
+        let scan = scanner.scan_all()?;
+        *self.instance.checksum.lock() = scan.checksum;
         check_scan_against_meta(&scan, meta)
     }
 
@@ -349,7 +315,7 @@ impl UnverifiedState {
 }
 
 /// Opens the state: verified, converted, rebuilt or new. It reads every row, so its time grows with them.
-pub fn open(options: &StateOptions, snapshots: &SnapshotStore) -> Result<OpenedState, OpenStateError> {
+pub fn open(options: &StateOptions, snapshots: &SnapshotStore) -> OpenResult<OpenedState> {
     open_with_engines(options, snapshots, instance::default_engine_opener())
 }
 
@@ -358,7 +324,7 @@ pub fn open_with_engines(
     options: &StateOptions,
     snapshots: &SnapshotStore,
     engines: EngineOpener,
-) -> Result<OpenedState, OpenStateError> {
+) -> OpenResult<OpenedState> {
     match open_unverified(options, snapshots, Arc::clone(&engines))? {
         OpenOutcome::OpenedState(opened) => Ok(opened),
         OpenOutcome::UnverifiedState(unverified) => verify_or_rebuild(*unverified, snapshots, engines),
@@ -370,10 +336,10 @@ pub fn verify_or_rebuild(
     unverified: UnverifiedState,
     snapshots: &SnapshotStore,
     engines: EngineOpener,
-) -> Result<OpenedState, OpenStateError> {
+) -> OpenResult<OpenedState> {
     let store = Arc::clone(&unverified.store);
     let options = unverified.options.clone();
-    let from = unverified.needs_engine_conversion().then_some(unverified.record.engine);
+    let from = unverified.needs_engine_conversion().then_some(unverified.stored_engine);
     match unverified.verify(snapshots) {
         Ok(()) => {}
         Err(VerifyError::File(error)) => return Err(error.into()),
@@ -386,8 +352,7 @@ pub fn verify_or_rebuild(
     let Some(from) = from else { return Ok(OpenedState { store, origin: StateOrigin::Verified }) };
     let mut frozen = store.freeze().map_err(OpenStateError::Rebuild)?;
     let meta = Arc::clone(frozen.meta());
-    let mut rows = FrozenRows::new(&mut *frozen, PART_BYTES_MAX / 2);
-    store.install_snapshot(&meta, &mut rows).map_err(OpenStateError::Rebuild)?;
+    store.install_snapshot(&meta, &mut || frozen.next_part(PART_BYTES_MAX / 2)).map_err(OpenStateError::Rebuild)?;
     drop(frozen);
     Ok(OpenedState { store, origin: StateOrigin::Converted { from } })
 }
@@ -398,41 +363,9 @@ pub fn rebuild(
     snapshots: &SnapshotStore,
     engines: EngineOpener,
     reason: RebuildReason,
-) -> Result<OpenedState, OpenStateError> {
-    let (contents, _) = inspect_directory(options, snapshots)?;
-    match plan_opening(&contents, &options.owner) {
-        OpenPlan::RefuseForeign { cluster, node } => Err(OpenStateError::Foreign { cluster, node }),
-        OpenPlan::RefuseIncarnation { found } => {
-            Err(OpenStateError::NewerIncarnation { found, ours: options.owner.incarnation })
-        }
-        OpenPlan::Create | OpenPlan::Verify(_) | OpenPlan::Rebuild(_) => {
-            StateOpener { options, snapshots, engines, contents }.rebuild(reason)
-        }
-    }
-}
-
-fn inspect_directory(
-    options: &StateOptions,
-    snapshots: &SnapshotStore,
-) -> Result<(StateDirectoryContents, Option<CheckpointFile>), OpenStateError> {
-    create_dir_durably(&options.dir)?;
-    let path = options.dir.join(CHECKPOINT_FILE);
-    let (file, checkpoint) = match CheckpointFile::read(&path)? {
-        checkpoint::LoadedCheckpoint::Missing => (None, CheckpointStatus::Missing),
-        checkpoint::LoadedCheckpoint::Damaged => (None, CheckpointStatus::Damaged),
-        checkpoint::LoadedCheckpoint::Valid(file) => {
-            let record = file.record().clone();
-            (Some(*file), CheckpointStatus::Valid(record))
-        }
-    };
-    let contents = StateDirectoryContents {
-        checkpoint,
-        generations: list_generations(&options.dir)?,
-        has_distrust_marker: options.dir.join(DISTRUST_FILE).exists(),
-        open_attempts: fs::metadata(options.dir.join(OPENING_FILE)).map_or(0, |file| file.len()),
-        has_snapshot: snapshots.current().is_some(),
-    };
-    Ok((contents, file))
+) -> OpenResult<OpenedState> {
+    let (opener, _) = StateOpener::inspect(options, snapshots, engines)?;
+    opener.rebuild(reason)
 }
 
 /// Opens the state without verifying its rows. A missing or untrusted state is created or rebuilt at once.
@@ -440,22 +373,15 @@ pub fn open_unverified(
     options: &StateOptions,
     snapshots: &SnapshotStore,
     engines: EngineOpener,
-) -> Result<OpenOutcome, OpenStateError> {
-    let (contents, file) = inspect_directory(options, snapshots)?;
-    let open_plan = plan_opening(&contents, &options.owner);
-    let mut opener = StateOpener { options, snapshots, engines, contents };
-    match (open_plan, file) {
-        (OpenPlan::RefuseForeign { cluster, node }, _) => Err(OpenStateError::Foreign { cluster, node }),
-        (OpenPlan::RefuseIncarnation { found }, _) => {
-            Err(OpenStateError::NewerIncarnation { found, ours: options.owner.incarnation })
+) -> OpenResult<OpenOutcome> {
+    let (opener, plan) = StateOpener::inspect(options, snapshots, engines)?;
+    match plan {
+        OpenPlan::Create => {
+            let store = opener.create_generation(&StateMeta::default(), &mut || Ok(Vec::new()))?;
+            Ok(OpenOutcome::OpenedState(OpenedState { store, origin: StateOrigin::Created }))
         }
-        (OpenPlan::Create, _) => {
-            let store = opener.create_generation(&StateMeta::default(), &mut NoRows)?;
-            Ok(OpenOutcome::OpenedState(OpenedState { store: Arc::new(store), origin: StateOrigin::Created }))
-        }
-        (OpenPlan::Verify(record), Some(file)) => opener.open(record, file),
-        (OpenPlan::Verify(_), None) => opener.rebuild(RebuildReason::CheckpointMissing).map(OpenOutcome::OpenedState),
-        (OpenPlan::Rebuild(reason), _) => opener.rebuild(reason).map(OpenOutcome::OpenedState),
+        OpenPlan::Verify(file) => opener.open(*file),
+        OpenPlan::Rebuild(reason) => opener.rebuild(reason).map(OpenOutcome::OpenedState),
     }
 }
 
@@ -463,26 +389,47 @@ struct StateOpener<'a> {
     options: &'a StateOptions,
     snapshots: &'a SnapshotStore,
     engines: EngineOpener,
-    contents: StateDirectoryContents,
+    contents: DirectoryContents,
 }
 
-impl StateOpener<'_> {
-    fn open(&mut self, record: CheckpointRecord, mut file: CheckpointFile) -> Result<OpenOutcome, OpenStateError> {
+impl<'a> StateOpener<'a> {
+    /// Reads the directory, and decides what to do with it.
+    fn inspect(
+        options: &'a StateOptions,
+        snapshots: &'a SnapshotStore,
+        engines: EngineOpener,
+    ) -> OpenResult<(Self, OpenPlan)> {
+        create_dir_durably(&options.dir)?;
+        let checkpoint = CheckpointFile::read(&options.dir.join(CHECKPOINT_FILE))?;
+        let contents = DirectoryContents {
+            checkpointed_generation: match &checkpoint {
+                LoadedCheckpoint::Valid(file) => Some(file.record.generation),
+                LoadedCheckpoint::Missing | LoadedCheckpoint::Damaged => None,
+            },
+            generations: list_numbered_entries(&options.dir, "gen-")?,
+            has_distrust_marker: options.dir.join(DISTRUST_FILE).exists(),
+            open_attempts: fs::metadata(options.dir.join(OPENING_FILE)).map_or(0, |file| file.len()),
+            has_snapshot: snapshots.current().is_some(),
+        };
+        let plan = plan_opening(checkpoint, &contents, &options.owner)?;
+        Ok((Self { options, snapshots, engines, contents }, plan))
+    }
+
+    fn open(self, mut file: CheckpointFile) -> OpenResult<OpenOutcome> {
         let options = self.options;
+        let record = file.record.clone();
         record_open_attempt(&options.dir)?;
         let dir = generation_dir(&options.dir, record.generation);
-        let opened = EngineInstance::open(&self.engines, record.engine, dir, &*options.cipher, options.schema)
-            .and_then(|instance| {
-                let meta = read_meta(instance.engine(), &*options.cipher)?;
-                Ok((instance, meta))
-            });
+        let opened =
+            EngineInstance::open(&self.engines, &StateOptions { engine: record.engine, ..options.clone() }, dir);
+        let opened = opened.and_then(|instance| instance.read_meta().map(|meta| (instance, meta)));
         let (instance, meta) = match opened {
             Ok(opened) => opened,
             Err(Error::Busy) => {
                 clear_open_attempts(&options.dir)?;
                 return Err(OpenStateError::Busy);
             }
-            Err(error) => return self.rebuild(rebuild_reason(&error)).map(OpenOutcome::OpenedState),
+            Err(error) => return self.rebuild(error.into()).map(OpenOutcome::OpenedState),
         };
         if let Err(reason) = check_meta_against_checkpoint(&meta, &record.meta) {
             drop(instance);
@@ -491,17 +438,15 @@ impl StateOpener<'_> {
         if record.owner != options.owner {
             file.write(CheckpointRecord { owner: options.owner, ..record.clone() })?;
         }
-        let mut stale_generations = self.contents.generations.clone();
+        let mut stale_generations = self.contents.generations;
         stale_generations.retain(|generation| *generation != record.generation);
         let instance = Arc::new(instance);
         let verification = RowsVerification::pending(meta.rows);
-        let state =
-            Arc::new(self.build_store(file, OpenedEngine { instance: Arc::clone(&instance), meta, verification }));
-        let (store, options) = (state.clone(), options.clone());
+        let state = Arc::new(EncryptedState::new(options, self.engines, file, instance.clone(), meta, verification));
         Ok(OpenOutcome::UnverifiedState(Box::new(UnverifiedState {
-            store,
-            options,
-            record,
+            store: state.clone(),
+            options: options.clone(),
+            stored_engine: record.engine,
             stale_generations,
             instance,
             state,
@@ -509,19 +454,12 @@ impl StateOpener<'_> {
         })))
     }
 
-    fn rebuild(&mut self, reason: RebuildReason) -> Result<OpenedState, OpenStateError> {
-        for generation in self.contents.generations.clone() {
-            // Keep one generation for diagnosis: the one that CHECKPOINT names, or else the newest.
-            let checkpointed_generation = match &self.contents.checkpoint {
-                CheckpointStatus::Valid(record) => record.generation,
-                _ => self.contents.generations.last().copied().unwrap_or_default(),
-            };
+    fn rebuild(self, reason: RebuildReason) -> OpenResult<OpenedState> {
+        // Keep one generation for diagnosis: the one that CHECKPOINT names, or else the newest.
+        let kept = self.contents.checkpointed_generation.or(self.contents.generations.last().copied());
+        for &generation in &self.contents.generations {
             let dir = generation_dir(&self.options.dir, generation);
-            if generation == checkpointed_generation {
-                set_generation_aside(&self.options.dir, &dir)?
-            } else {
-                remove_tree(&dir)?
-            }
+            if Some(generation) == kept { set_generation_aside(&self.options.dir, &dir)? } else { remove_tree(&dir)? }
         }
         // So far, only the header of the newest snapshot may have been read.
         verify_newest_snapshot(self.snapshots)?;
@@ -530,45 +468,27 @@ impl StateOpener<'_> {
                 let mut rows = snapshot.row_source().map_err(|_| OpenStateError::Rebuild(Error::SnapshotMismatch))?;
                 (self.create_generation(snapshot.meta(), &mut rows)?, snapshot.meta().applied)
             }
-            None => (self.create_generation(&StateMeta::default(), &mut NoRows)?, None),
+            None => (self.create_generation(&StateMeta::default(), &mut || Ok(Vec::new()))?, None),
         };
-        Ok(OpenedState { store: Arc::new(store), origin: StateOrigin::Rebuilt { reason, from } })
+        Ok(OpenedState { store, origin: StateOrigin::Rebuilt { reason, from } })
     }
 
     /// Creates a new generation with `rows`. CHECKPOINT is written last, so after a crash the next start begins again.
-    fn create_generation(
-        &mut self,
-        meta: &StateMeta,
-        rows: &mut dyn RowSource,
-    ) -> Result<EncryptedState, OpenStateError> {
-        let checkpointed_generation = match &self.contents.checkpoint {
-            CheckpointStatus::Valid(record) => record.generation,
-            _ => 0,
-        };
-        let highest = self.contents.generations.last().copied().unwrap_or_default().max(checkpointed_generation);
-        let generation = highest.saturating_add(1);
-        let options = self.options;
-        let dir = generation_dir(&options.dir, generation);
-        let instance = EngineInstance::create(&self.engines, options.engine, dir, &*options.cipher, options.schema)
-            .and_then(|empty| empty.fill_from_rows(&*options.cipher, meta, rows, Parallelism::Several))
+    fn create_generation(self, meta: &StateMeta, rows: &mut dyn RowSource) -> OpenResult<Arc<dyn StateStore>> {
+        let Self { options, engines, contents, .. } = self;
+        let highest = contents.generations.last().copied().max(contents.checkpointed_generation);
+        let generation = highest.unwrap_or_default().saturating_add(1);
+        let instance = EngineInstance::create(&engines, options, generation)
+            .and_then(|empty| empty.fill(meta, rows, Parallelism::Several))
             .map_err(OpenStateError::Rebuild)?;
-        let record = CheckpointRecord {
-            owner: options.owner,
-            engine: options.engine,
-            generation,
-            meta: StateMeta { membership: Vec::new(), ..meta.clone() },
-        };
+        let recorded = StateMeta { membership: Vec::new(), ..meta.clone() };
+        let record = CheckpointRecord { owner: options.owner, engine: options.engine, generation, meta: recorded };
         sync_dir(&options.dir)?;
         let file = CheckpointFile::create(&options.dir.join(CHECKPOINT_FILE), record)?;
         remove_durably(&options.dir.join(DISTRUST_FILE))?;
         clear_open_attempts(&options.dir)?;
         let verification = RowsVerification::verified();
-        Ok(self.build_store(file, OpenedEngine { instance: Arc::new(instance), meta: meta.clone(), verification }))
-    }
-
-    fn build_store(&self, file: CheckpointFile, opened: OpenedEngine) -> EncryptedState {
-        let StateOptions { dir, engine, cipher, schema, .. } = self.options;
-        EncryptedState::new(dir, *engine, Arc::clone(cipher), schema, Arc::clone(&self.engines), file, opened)
+        Ok(Arc::new(EncryptedState::new(options, engines, file, Arc::new(instance), meta.clone(), verification)))
     }
 }
 
@@ -582,15 +502,8 @@ fn verify_newest_snapshot(snapshots: &SnapshotStore) -> Result<(), FsError> {
 
 fn record_open_attempt(dir: &Path) -> Result<(), FsError> {
     let path = dir.join(OPENING_FILE);
-    OpenOptions::new()
-        .create(true)
-        .append(true)
-        .open(&path)
-        .and_then(|mut file| {
-            file.write_all(b".")?;
-            file.sync_all()
-        })
-        .map_err(|source| FsError::Io { operation: "write", path, source })?;
+    let file = OpenOptions::new().create(true).append(true).open(&path);
+    file.and_then(|mut file| file.write_all(b".").and_then(|()| file.sync_all())).map_err(io_error("write", &path))?;
     sync_dir(dir)
 }
 
@@ -598,30 +511,23 @@ fn clear_open_attempts(dir: &Path) -> Result<(), FsError> {
     remove_durably(&dir.join(OPENING_FILE))
 }
 
-fn rebuild_reason(error: &Error) -> RebuildReason {
-    match error {
-        Error::Damaged { prefix } => RebuildReason::Damaged { prefix: *prefix },
-        Error::Panicked { .. } => RebuildReason::Panicked,
-        Error::EarlierLayout => RebuildReason::EarlierLayout,
-        _ => RebuildReason::Engine,
+impl From<Error> for RebuildReason {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Damaged { prefix } => Self::Damaged { prefix },
+            Error::Panicked { .. } => Self::Panicked,
+            Error::EarlierLayout => Self::EarlierLayout,
+            _ => Self::Engine,
+        }
     }
 }
 
 /// Returns the numbers that follow `prefix` in the names of the directory's entries, in ascending order.
 fn list_numbered_entries(dir: &Path, prefix: &str) -> Result<Vec<u64>, FsError> {
-    let mut numbers = Vec::new();
-    for entry in fs::read_dir(dir).map_err(io_error("list", dir))? {
-        let name = entry.map_err(io_error("list", dir))?.file_name();
-        if let Some(number) = name.to_str().and_then(|name| name.strip_prefix(prefix)?.parse().ok()) {
-            numbers.push(number);
-        }
-    }
+    let number_of = |path: &PathBuf| path.file_name()?.to_str()?.strip_prefix(prefix)?.parse().ok();
+    let mut numbers: Vec<u64> = list_dir(dir).map_err(io_error("list", dir))?.iter().filter_map(number_of).collect();
     numbers.sort_unstable();
     Ok(numbers)
-}
-
-fn list_generations(dir: &Path) -> Result<Vec<u64>, FsError> {
-    list_numbered_entries(dir, "gen-")
 }
 
 fn remove_tree(path: &Path) -> Result<(), FsError> {

@@ -51,7 +51,8 @@ impl fmt::Display for BandwidthCap {
 }
 
 /// A minute of the local day, 0 to 1,439.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, derive_more::Display)]
+#[display("{:02}:{:02}", _0 / 60, _0 % 60)]
 pub struct DayMinute(u16);
 
 impl DayMinute {
@@ -67,12 +68,6 @@ impl DayMinute {
 
     fn plus_minutes(self, minutes: u16) -> Self {
         Self((self.0 + minutes) % DAY_MINUTES)
-    }
-}
-
-impl fmt::Display for DayMinute {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:02}:{:02}", self.0 / 60, self.0 % 60)
     }
 }
 
@@ -153,41 +148,25 @@ impl BandwidthCalendar {
 
     /// Estimates how long a transfer of `bytes` takes if it starts at `at` on a link of `link_bytes_per_second`. Returns `None`
     /// if the transfer never ends or takes more than ten years.
-    pub fn estimate_transfer_time(
-        &self,
-        minute_of_day: DayMinute,
-        bytes: u64,
-        link_bytes_per_second: u64,
-    ) -> Option<Duration> {
+    pub fn estimate_transfer_time(&self, at: DayMinute, bytes: u64, link_bytes_per_second: u64) -> Option<Duration> {
         const LONGEST: Duration = Duration::from_secs(10 * 365 * 86_400);
-        let rate = |minute_of_day| {
-            let cap = self.cap(minute_of_day).bytes_per_second().unwrap_or(u64::MAX);
-            cap.min(link_bytes_per_second)
-        };
+        let rate = |minute| self.cap(minute).bytes_per_second().unwrap_or(u64::MAX).min(link_bytes_per_second);
         let per_day =
             (0..DAY_MINUTES).fold(0_u64, |sum, minute| sum.saturating_add(rate(DayMinute(minute)).saturating_mul(60)));
         if bytes == 0 {
             return Some(Duration::ZERO);
         }
-        if per_day == 0 {
-            return None;
-        }
-        let days = bytes / per_day;
+        let days = bytes.checked_div(per_day)?;
         let mut rest = bytes % per_day;
         let mut time = Duration::from_secs(days.saturating_mul(86_400));
         for minute in 0..DAY_MINUTES {
             if rest == 0 {
                 break;
             }
-            let rate = rate(minute_of_day.plus_minutes(minute));
+            let rate = rate(at.plus_minutes(minute));
             let whole = rate.saturating_mul(60);
-            if rest < whole {
-                time += Duration::from_secs(rest.div_ceil(rate));
-                rest = 0;
-            } else {
-                time += Duration::from_secs(60);
-                rest -= whole;
-            }
+            time += Duration::from_secs(if rest < whole { rest.div_ceil(rate) } else { 60 });
+            rest = rest.saturating_sub(whole);
         }
         (time <= LONGEST).then_some(time)
     }
@@ -228,17 +207,11 @@ impl LinkBandwidthCalendars {
         let (mut named, mut others, mut faults): (Vec<(String, BandwidthCalendar)>, Option<BandwidthCalendar>, _) =
             (Vec::new(), None, Vec::new());
         for part in text.split(';').map(str::trim) {
-            let (link, calendar) = match part.split_once('=') {
-                Some((link, calendar)) => (link.trim(), calendar),
-                None => ("*", part),
-            };
-            let calendar = match BandwidthCalendar::parse(calendar.trim()) {
-                Ok(calendar) => calendar,
-                Err(mut more) => {
-                    faults.append(&mut more);
-                    BandwidthCalendar::UNLIMITED
-                }
-            };
+            let (link, calendar) = part.split_once('=').map_or(("*", part), |(link, calendar)| (link.trim(), calendar));
+            let calendar = BandwidthCalendar::parse(calendar.trim()).unwrap_or_else(|more| {
+                faults.extend(more);
+                BandwidthCalendar::UNLIMITED
+            });
             if link == "*" {
                 if others.replace(calendar).is_some() {
                     faults.push(CalendarError::SameLink { link: link.to_owned() });

@@ -68,16 +68,11 @@ pub struct QueueTotals {
     pub bytes: [u64; TransferPriority::ALL.len()],
 }
 
-impl QueueTotals {
-    pub fn bytes_total(&self) -> u64 {
-        self.bytes.iter().sum()
-    }
-}
-
 /// The sort key of the queue: lane, then [`TransferPriority::rank_within_priority`], then arrival.
 type QueueRank = (TransferPriority, i64, u64);
 
 /// The bounded queue of one link. It holds each chunk at most once.
+#[derive(Default)]
 pub struct TransferQueue {
     chunks_max: usize,
     arrivals: u64,
@@ -89,13 +84,7 @@ pub struct TransferQueue {
 impl TransferQueue {
     /// Creates a queue of at most `chunks_max` chunks. Overflow is harmless, because repair finds missing copies again.
     pub fn new(chunks_max: usize) -> Self {
-        Self {
-            chunks_max,
-            arrivals: 0,
-            order: BTreeSet::new(),
-            waiting: BTreeMap::new(),
-            backlog: QueueTotals::default(),
-        }
+        Self { chunks_max, ..Self::default() }
     }
 
     /// Queues a chunk. A chunk that is already queued keeps the higher of its two priorities. If the queue overflows, the last
@@ -210,7 +199,7 @@ mod tests {
                 }
                 prop_assert_eq!(lanes.backlog().chunks.iter().sum::<u64>(), lanes.waiting.len() as u64);
                 let bytes: u64 = lanes.waiting.values().map(|(chunk, _)| u64::from(chunk.bytes)).sum();
-                prop_assert_eq!(lanes.backlog().bytes_total(), bytes);
+                prop_assert_eq!(lanes.backlog().bytes.iter().sum::<u64>(), bytes);
             }
             let order = ids(&mut lanes);
             prop_assert!(order.len() <= 5);

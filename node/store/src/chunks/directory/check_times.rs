@@ -42,20 +42,19 @@ pub(crate) fn decode_check_times(partition: u8, bytes: &[u8]) -> Option<Vec<(Chu
     if blake3::hash(content).as_bytes() != digest {
         return None;
     }
-    let (head, mut rest) = content.split_first_chunk::<HEAD_BYTES>()?;
+    let (head, rest) = content.split_first_chunk::<HEAD_BYTES>()?;
     let count = u32::from_be_bytes(*head.last_chunk()?);
     if !head.starts_with(&MAGIC) || head[8] != partition || rest.len() as u64 != u64::from(count) * ENTRY_BYTES as u64 {
         return None;
     }
     let mut entries: Vec<(ChunkId, UnixSeconds)> = Vec::with_capacity(rest.len() / ENTRY_BYTES);
-    while let Some((entry, tail)) = rest.split_first_chunk::<ENTRY_BYTES>() {
+    for entry in rest.as_chunks::<ENTRY_BYTES>().0 {
         let id = ChunkId::from_bytes(*entry.first_chunk()?);
         let ascending = entries.last().is_none_or(|(previous, _)| previous.as_bytes() < id.as_bytes());
         if !ascending || partition_of(&id) != partition {
             return None;
         }
         entries.push((id, UnixSeconds(u32::from_be_bytes(*entry.last_chunk()?))));
-        rest = tail;
     }
     Some(entries)
 }

@@ -7,8 +7,8 @@
 //! ```
 //! A sync serves only the callers that asked before it began, because it may miss a rename that happens while it runs.
 
+use parking_lot::{Condvar, Mutex};
 use std::io;
-use std::sync::{Condvar, Mutex, PoisonError};
 
 #[derive(Default)]
 pub(super) struct GroupSync {
@@ -36,7 +36,7 @@ pub(crate) enum SyncFailure {
 impl GroupSync {
     /// Returns when a run of `sync` that began after this call has succeeded.
     pub(crate) fn join_or_start_sync(&self, sync: impl Fn() -> io::Result<()>) -> Result<(), SyncFailure> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         state.last_ticket += 1;
         let ticket = state.last_ticket;
         loop {
@@ -47,23 +47,21 @@ impl GroupSync {
                 return Ok(());
             }
             if state.is_running {
-                state = self.sync_finished.wait(state).unwrap_or_else(PoisonError::into_inner);
+                self.sync_finished.wait(&mut state);
                 continue;
             }
             state.is_running = true;
             let last_served = state.last_ticket;
             drop(state);
             let result = sync();
-            state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+            state = self.state.lock();
             state.is_running = false;
             match result {
                 Ok(()) => state.synced_ticket = last_served,
                 Err(_) => state.has_failed = true,
             }
             self.sync_finished.notify_all();
-            if let Err(source) = result {
-                return Err(SyncFailure::OwnSync(source));
-            }
+            result.map_err(SyncFailure::OwnSync)?;
         }
     }
 }
@@ -89,7 +87,7 @@ mod tests {
                 let sync = || {
                     runs.fetch_add(1, Ordering::SeqCst);
                     begun.send(()).unwrap();
-                    held.lock().unwrap().recv().unwrap();
+                    held.lock().recv().unwrap();
                     Ok(())
                 };
                 group.join_or_start_sync(sync).unwrap();
@@ -104,7 +102,7 @@ mod tests {
                     group.join_or_start_sync(sync).unwrap();
                 });
             }
-            while group.state.lock().unwrap().last_ticket < 8 {
+            while group.state.lock().last_ticket < 8 {
                 std::thread::yield_now();
             }
             release.send(()).unwrap();

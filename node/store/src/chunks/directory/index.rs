@@ -8,10 +8,9 @@
 //! A hundred thousand chunks (100 GB) take 4.4 MB.
 
 use crate::chunks::set_digest::{ChunkSetDigest, PARTITIONS, partition_of};
+use parking_lot::{Mutex, MutexGuard};
 use plantao_node_types::{ChunkId, ClusterTime};
-use std::ops::Bound;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// Whole seconds since 1970, from 0 to the year 2106: precise enough for the age of a check.
@@ -78,13 +77,8 @@ impl Partition {
         self.entries.binary_search_by(|entry| entry.id.as_bytes().cmp(id.as_bytes()))
     }
 
-    fn totals(&self) -> ChunkTotals {
-        ChunkTotals {
-            count: self.entries.len() as u64,
-            bytes: self.bytes,
-            digest: self.digest,
-            oldest_check: self.entries.iter().map(|entry| entry.checked_at).min().map(UnixSeconds::to_cluster_time),
-        }
+    fn oldest_check(&self) -> Option<UnixSeconds> {
+        self.entries.iter().map(|entry| entry.checked_at).min()
     }
 }
 
@@ -100,7 +94,7 @@ impl ChunkIndex {
     }
 
     fn lock_partition(&self, number: u8) -> MutexGuard<'_, Partition> {
-        self.partitions[usize::from(number)].lock().unwrap_or_else(PoisonError::into_inner)
+        self.partitions[usize::from(number)].lock()
     }
 
     fn lock_partition_of(&self, id: &ChunkId) -> MutexGuard<'_, Partition> {
@@ -188,17 +182,10 @@ impl ChunkIndex {
     /// Returns at most `limit` copies in the order of their ids, starting after `after`.
     pub(super) fn list_chunks(&self, after: Option<&ChunkId>, limit: usize) -> Vec<StoredChunk> {
         let mut page = Vec::with_capacity(limit.min(1024));
-        let first = after.map_or(0, partition_of);
-        for number in first..=u8::MAX {
+        for number in after.map_or(0, partition_of)..=u8::MAX {
             let partition = self.lock_partition(number);
-            let start = match after {
-                Some(after) if number == first => match partition.search_entry(after) {
-                    Ok(position) => position + 1,
-                    Err(position) => position,
-                },
-                _ => 0,
-            };
-            let rest = partition.entries.get((Bound::Included(start), Bound::Unbounded)).unwrap_or_default();
+            let is_listed = |entry: &IndexEntry| after.is_some_and(|after| entry.id.as_bytes() <= after.as_bytes());
+            let rest = &partition.entries[partition.entries.partition_point(is_listed)..];
             page.extend(rest.iter().take(limit - page.len()).map(|entry| entry.to_stored_chunk()));
             if page.len() == limit {
                 break;
@@ -212,7 +199,10 @@ impl ChunkIndex {
     }
 
     pub(super) fn totals(&self, number: u8) -> ChunkTotals {
-        self.lock_partition(number).totals()
+        let partition = self.lock_partition(number);
+        let oldest_check = partition.oldest_check().map(UnixSeconds::to_cluster_time);
+        let Partition { ref entries, bytes, digest, .. } = *partition;
+        ChunkTotals { count: entries.len() as u64, bytes, digest, oldest_check }
     }
 
     pub(super) fn totals_of_all_partitions(&self) -> ChunkTotals {
@@ -221,10 +211,7 @@ impl ChunkIndex {
             let part = self.totals(number);
             total.count += part.count;
             total.bytes += part.bytes;
-            total.oldest_check = match (total.oldest_check, part.oldest_check) {
-                (Some(a), Some(b)) => Some(a.min(b)),
-                (a, b) => a.or(b),
-            };
+            total.oldest_check = total.oldest_check.into_iter().chain(part.oldest_check).min();
             total.digest.merge(part.digest);
         }
         total
@@ -232,13 +219,8 @@ impl ChunkIndex {
 
     /// Returns the partition with the oldest check, unless that check is later than `due`.
     pub(crate) fn most_overdue_partition(&self, due: UnixSeconds) -> Option<u8> {
-        (0..=u8::MAX)
-            .filter_map(|number| {
-                let oldest = self.lock_partition(number).entries.iter().map(|entry| entry.checked_at).min()?;
-                (oldest <= due).then_some((oldest, number))
-            })
-            .min()
-            .map(|(_, number)| number)
+        let checks = (0..=u8::MAX).filter_map(|number| Some((self.lock_partition(number).oldest_check()?, number)));
+        checks.min().filter(|(oldest, _)| *oldest <= due).map(|(_, number)| number)
     }
 
     /// The copies of a partition whose last check is not after `due`, in the order of their ids.

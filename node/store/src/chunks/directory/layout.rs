@@ -19,14 +19,14 @@ use super::check_times;
 use super::index::{ChunkIndex, UnixSeconds};
 use crate::chunks::error::OpenStoreError;
 use crate::storage::directory_lock::DirectoryLock;
-use crate::storage::fs::{FsError, create_dir_durably, read_bounded, sync_dir, write_durably};
+use crate::storage::fs::{FsError, create_dir_durably, io_error, read_bounded, sync_dir, write_durably};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_types::{ChunkId, StoreIncarnation};
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 const MAGIC: [u8; 8] = *b"PLTSTOR1";
 const INCARNATION_BYTES: usize = 28;
@@ -34,7 +34,7 @@ const INCARNATION_BYTES: usize = 28;
 /// The named paths of a chunk directory.
 #[derive(Clone, Debug)]
 pub(super) struct DirectoryLayout {
-    root: PathBuf,
+    pub(super) root: PathBuf,
 }
 
 /// The findings of the scan that opens a chunk directory.
@@ -58,14 +58,6 @@ pub(super) struct PreparedDirectory {
 }
 
 impl DirectoryLayout {
-    pub(crate) fn new(root: PathBuf) -> Self {
-        Self { root }
-    }
-
-    pub(super) fn root(&self) -> &Path {
-        &self.root
-    }
-
     pub(crate) fn partition_path(&self, number: u8) -> PathBuf {
         self.root.join(format!("{number:02x}"))
     }
@@ -98,7 +90,7 @@ impl DirectoryLayout {
         self.root.join("checks").join(format!("{number:02x}"))
     }
 
-    fn incarnation_path(&self) -> PathBuf {
+    pub(super) fn incarnation_path(&self) -> PathBuf {
         self.root.join("incarnation")
     }
 
@@ -108,24 +100,13 @@ impl DirectoryLayout {
 
     /// Whether a node has used the directory, or an operator has marked it for use with `start-empty`.
     pub(super) fn is_chunk_directory(&self) -> bool {
-        [self.incarnation_path(), self.partition_path(0), self.start_empty_marker_path()]
-            .iter()
-            .any(|path| path.exists())
-    }
-
-    /// Makes the next [`Self::lock_and_prepare`] give the directory a new incarnation.
-    pub(super) fn remove_incarnation_file(&self) -> Result<(), FsError> {
-        fs::remove_file(self.incarnation_path()).map_err(|source| FsError::Io {
-            operation: "remove",
-            path: self.incarnation_path(),
-            source,
-        })
+        self.incarnation_path().exists() || self.partition_path(0).exists() || self.start_empty_marker_path().exists()
     }
 
     /// Locks the directory, creates any missing parts, and reads or creates its incarnation.
     pub(super) fn lock_and_prepare(&self, entropy: &dyn Entropy) -> Result<PreparedDirectory, OpenStoreError> {
         let mut findings = DirectoryScanReport::default();
-        create_dir_durably(&self.root).map_err(OpenStoreError::Directory)?;
+        create_dir_durably(&self.root)?;
         let lock = DirectoryLock::acquire(&self.root.join("lock")).map_err(OpenStoreError::Lock)?;
         let incarnation = match self.read_incarnation()? {
             // If a partition is missing, the old receipts promise lost chunks, so the directory needs a new incarnation.
@@ -133,14 +114,13 @@ impl DirectoryLayout {
             _ => {
                 findings.is_new = true;
                 let incarnation = StoreIncarnation::from_bytes(random(entropy));
-                write_durably(&self.incarnation_path(), &encode_incarnation(incarnation))
-                    .map_err(OpenStoreError::Directory)?;
+                write_durably(&self.incarnation_path(), &encode_incarnation(incarnation))?;
                 incarnation
             }
         };
-        self.create_subdirectories().map_err(OpenStoreError::Directory)?;
+        self.create_subdirectories()?;
         drop(fs::remove_file(self.start_empty_marker_path()));
-        findings.leftovers = self.delete_incoming_files().map_err(OpenStoreError::Directory)?;
+        findings.leftovers = self.delete_incoming_files()?;
         Ok(PreparedDirectory { lock, incarnation, findings })
     }
 
@@ -180,12 +160,11 @@ impl DirectoryLayout {
 
     fn delete_incoming_files(&self) -> Result<u64, FsError> {
         let path = self.incoming_path();
-        let to_error = |operation| move |source| FsError::Io { operation, path: self.incoming_path(), source };
         let mut removed = 0;
-        for entry in fs::read_dir(&path).map_err(to_error("list"))? {
-            let entry = entry.map_err(to_error("list"))?;
+        for entry in fs::read_dir(&path).map_err(io_error("list", &path))? {
+            let entry = entry.map_err(io_error("list", &path))?;
             if entry.file_type().is_ok_and(|kind| !kind.is_dir()) {
-                fs::remove_file(entry.path()).map_err(to_error("empty"))?;
+                fs::remove_file(entry.path()).map_err(io_error("empty", &path))?;
                 removed += 1;
             }
         }
@@ -198,12 +177,9 @@ impl DirectoryLayout {
         index: &ChunkIndex,
         now: UnixSeconds,
         findings: &mut DirectoryScanReport,
-    ) -> Result<(), OpenStoreError> {
+    ) -> Result<(), FsError> {
         for number in 0..=u8::MAX {
-            let check_times = self.read_check_times(number, findings);
-            let entries =
-                self.list_partition(number, &check_times, now, findings).map_err(OpenStoreError::Directory)?;
-            index.fill_partition(number, entries);
+            index.fill_partition(number, self.list_partition(number, now, findings)?);
         }
         Ok(())
     }
@@ -223,12 +199,12 @@ impl DirectoryLayout {
     fn list_partition(
         &self,
         number: u8,
-        check_times: &BTreeMap<ChunkId, UnixSeconds>,
         now: UnixSeconds,
         findings: &mut DirectoryScanReport,
     ) -> Result<Vec<(ChunkId, u32, UnixSeconds)>, FsError> {
+        let check_times = self.read_check_times(number, findings);
         let path = self.partition_path(number);
-        let to_error = |source| FsError::Io { operation: "list", path: self.partition_path(number), source };
+        let to_error = &io_error("list", &path);
         let mut entries = Vec::new();
         for entry in fs::read_dir(&path).map_err(to_error)? {
             let entry = entry.map_err(to_error)?;
@@ -307,7 +283,7 @@ mod tests {
     #[test]
     fn a_wiped_or_damaged_directory_gets_a_new_incarnation() {
         let directory = tempfile::tempdir().unwrap();
-        let layout = DirectoryLayout::new(directory.path().join("chunks"));
+        let layout = DirectoryLayout { root: directory.path().join("chunks") };
         let prepare = || {
             let prepared = layout.lock_and_prepare(&SystemEntropy).unwrap();
             (prepared.incarnation, prepared.findings)
@@ -322,7 +298,7 @@ mod tests {
         let (second, findings) = prepare();
         assert!(second != first && findings.is_new);
 
-        fs::remove_dir_all(layout.root()).unwrap();
+        fs::remove_dir_all(&layout.root).unwrap();
         assert!(!layout.is_intact_with_incarnation(second));
         let (third, findings) = prepare();
         assert!(third != second && third != first && findings.is_new);
@@ -337,7 +313,7 @@ mod tests {
     #[test]
     fn a_second_node_cannot_open_the_same_directory() {
         let directory = tempfile::tempdir().unwrap();
-        let layout = DirectoryLayout::new(directory.path().join("chunks"));
+        let layout = DirectoryLayout { root: directory.path().join("chunks") };
         let first = layout.lock_and_prepare(&SystemEntropy).unwrap();
         assert!(matches!(layout.lock_and_prepare(&SystemEntropy), Err(OpenStoreError::Lock(_))));
         drop(first);

@@ -22,7 +22,8 @@ use super::error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
 use super::set_digest::{PARTITIONS, partition_of};
 use crate::crypto::chunk_cipher::{CHUNK_BYTES_MAX, chunk_id};
 use crate::storage::directory_lock::DirectoryLock;
-use crate::storage::fs::write_durably;
+use crate::storage::fs::{io_error, write_durably};
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_types::planted::{Bug, planted};
@@ -30,8 +31,8 @@ use plantao_node_types::{ChunkId, ClusterTime, StoreIncarnation};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard};
 use std::time::{Duration, Instant};
 
 /// Maximum number of bad copies kept for inspection, about 1 MiB each. Further bad copies are deleted.
@@ -133,14 +134,6 @@ impl DirectoryIncarnationState {
     }
 }
 
-/// The state of the file that has a chunk's name.
-enum CopyState {
-    Good(Vec<u8>),
-    Absent,
-    Bad(ChunkFault),
-    TransientError(io::Error),
-}
-
 /// This node's chunk directory, shared between threads. The data directory's lock ensures one per data directory.
 pub struct ChunkDirectory {
     layout: DirectoryLayout,
@@ -183,11 +176,10 @@ impl ChunkDirectory {
         entropy: SharedEntropy,
         observer: Option<Arc<dyn FileObserver>>,
     ) -> Result<Self, OpenStoreError> {
-        let layout = DirectoryLayout::new(options.path);
-        let PreparedDirectory { lock, incarnation, findings: mut open_findings } =
-            layout.lock_and_prepare(&*entropy)?;
+        let layout = DirectoryLayout { root: options.path };
+        let PreparedDirectory { lock, incarnation, mut findings } = layout.lock_and_prepare(&*entropy)?;
         let index = ChunkIndex::new();
-        layout.fill_index(&index, UnixSeconds::from_cluster_time(clock.now()), &mut open_findings)?;
+        layout.fill_index(&index, UnixSeconds::from_cluster_time(clock.now()), &mut findings)?;
         let (quarantined, next_quarantine_number) = layout.scan_quarantine();
         Ok(Self {
             layout,
@@ -196,7 +188,7 @@ impl ChunkDirectory {
             clock,
             entropy,
             opened_at: Instant::now(),
-            open_findings,
+            open_findings: findings,
             instance: RwLock::new(DirectoryIncarnationState::new(incarnation, lock)),
             stripes: (0..STRIPES).map(|_| Mutex::default()).collect(),
             index,
@@ -215,27 +207,28 @@ impl ChunkDirectory {
 
     /// Returns the directory's identity. Its receipts count only after the Raft log has registered this incarnation.
     pub fn incarnation(&self) -> StoreIncarnation {
-        self.read_lock_instance().incarnation
+        self.instance.read().incarnation
     }
 
     pub fn path(&self) -> &Path {
-        self.layout.root()
+        &self.layout.root
     }
 
     /// Whether the directory still has its incarnation and all its partitions. Costs one small read and 256 name lookups.
     pub fn is_intact(&self) -> bool {
-        let incarnation = self.read_lock_instance().incarnation;
-        self.layout.is_intact_with_incarnation(incarnation)
+        self.layout.is_intact_with_incarnation(self.incarnation())
     }
 
     /// Whether `path` holds a chunk directory, or is marked to become one. A mount point without its disk is neither.
     pub fn is_chunk_directory(path: &Path) -> bool {
-        DirectoryLayout::new(path.to_owned()).is_chunk_directory()
+        DirectoryLayout { root: path.to_owned() }.is_chunk_directory()
     }
 
     /// Gives the directory a new incarnation, and keeps its chunks.
     pub fn reset_incarnation(&self) -> Result<(), OpenStoreError> {
-        self.layout.remove_incarnation_file().map_err(OpenStoreError::Directory)?;
+        // Without this file, `reopen` gives the directory a new incarnation.
+        let path = self.layout.incarnation_path();
+        fs::remove_file(&path).map_err(io_error("remove", &path))?;
         self.reopen().map(drop)
     }
 
@@ -245,15 +238,14 @@ impl ChunkDirectory {
     /// # Errors
     /// Fails if the directory cannot be created. Puts then keep failing with [`PutError::DirectoryLost`].
     pub fn reopen(&self) -> Result<StoreIncarnation, OpenStoreError> {
-        let mut instance = self.instance.write().unwrap_or_else(PoisonError::into_inner);
+        let mut instance = self.instance.write();
         // Release the lock first: if only partitions were lost, the same lock file is about to be locked again.
         instance.lock = None;
-        let PreparedDirectory { lock, incarnation, findings: mut open_findings } =
-            self.layout.lock_and_prepare(&*self.entropy)?;
+        let PreparedDirectory { lock, incarnation, mut findings } = self.layout.lock_and_prepare(&*self.entropy)?;
         *instance = DirectoryIncarnationState::new(incarnation, lock);
         self.index.clear();
         // An operator may have restored chunks without the incarnation file. Index them; repair fetches the rest.
-        self.layout.fill_index(&self.index, UnixSeconds::from_cluster_time(self.clock.now()), &mut open_findings)?;
+        self.layout.fill_index(&self.index, self.now(), &mut findings)?;
         let (copies, _) = self.layout.scan_quarantine();
         self.quarantined.store(copies, Ordering::Relaxed);
         Ok(incarnation)
@@ -271,7 +263,7 @@ impl ChunkDirectory {
         if chunk_id(bytes) != id {
             return Err(PutError::DigestMismatch { id });
         }
-        let instance = self.read_lock_instance();
+        let instance = self.instance.read();
         if self.poisoned.load(Ordering::SeqCst) {
             return Err(PutError::Poisoned);
         }
@@ -284,33 +276,29 @@ impl ChunkDirectory {
             increment(&self.counters.written);
         }
         // Sync for an existing copy too: a process killed between rename and sync leaves a name that is only in the page cache.
-        self.sync_partition(&instance, id).map_err(|failure| match failure {
-            DirectorySyncError::Lost => PutError::DirectoryLost,
-            DirectorySyncError::OwnSync(source) => PutError::Sync(source),
-            DirectorySyncError::OtherSync => PutError::Poisoned,
-        })?;
+        self.sync_partition(&instance, id)?;
         Ok(PutReceipt { id, bytes: length, incarnation: instance.incarnation, already_stored })
     }
 
     fn confirm_existing_copy(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
         let _lock = self.lock_chunk(&id);
         match self.inspect_copy(&id, PageCacheUse::Cached) {
-            CopyState::Good(_) => {
+            Ok(_) => {
                 // Record the put under the lock, so that a concurrent removal sees that a receipt is about to be issued.
                 self.index.record_put(id, length, self.now(), self.uptime_seconds());
                 Ok(true)
             }
-            CopyState::Absent => Ok(false),
-            CopyState::Bad(fault) => {
+            Err(ReadFailure::Absent) => Ok(false),
+            Err(ReadFailure::Bad(fault)) => {
                 self.quarantine_copy(&id, fault);
                 Ok(false)
             }
-            CopyState::TransientError(source) => Err(PutError::Write { operation: "look for", source }),
+            Err(ReadFailure::Transient(source)) => Err(PutError::Write { operation: "look for", source }),
         }
     }
 
     fn write_new_copy(&self, id: ChunkId, bytes: &[u8]) -> Result<(), PutError> {
-        let free_bytes = self.disk.free_bytes(self.layout.root()).map_err(|source| self.write_error("size", source))?;
+        let free_bytes = self.disk.free_bytes(&self.layout.root).map_err(|source| self.write_error("size", source))?;
         if free_bytes < self.reserve_bytes.saturating_add(bytes.len() as u64) {
             increment(&self.counters.full);
             return Err(PutError::Full { free_bytes, reserve_bytes: self.reserve_bytes });
@@ -342,7 +330,7 @@ impl ChunkDirectory {
     fn write_error(&self, operation: &'static str, source: io::Error) -> PutError {
         if is_disk_full(&source) {
             increment(&self.counters.full);
-            let free_bytes = self.disk.free_bytes(self.layout.root()).unwrap_or(0);
+            let free_bytes = self.disk.free_bytes(&self.layout.root).unwrap_or(0);
             return PutError::Full { free_bytes, reserve_bytes: self.reserve_bytes };
         }
         match source.kind() {
@@ -361,29 +349,23 @@ impl ChunkDirectory {
         PutError::Sync(source)
     }
 
-    fn sync_partition(&self, instance: &DirectoryIncarnationState, id: ChunkId) -> Result<(), DirectorySyncError> {
+    /// Syncs the directory of a chunk's partition. After any failure except a lost directory, puts and removals fail.
+    fn sync_partition(&self, instance: &DirectoryIncarnationState, id: ChunkId) -> Result<(), PutError> {
         let number = partition_of(&id);
-        let Some(group) = instance.syncs.get(usize::from(number)) else { return Err(DirectorySyncError::Lost) };
+        let group = instance.syncs.get(usize::from(number)).ok_or(PutError::DirectoryLost)?;
         let path = self.layout.partition_path(number);
         if planted(Bug::NameNotSynced) {
             return Ok(());
         }
-        match group.join_or_start_sync(|| self.disk.sync_directory(&path)) {
-            Ok(()) => Ok(()),
-            Err(SyncFailure::OwnSync(source)) if source.kind() == io::ErrorKind::NotFound => {
-                Err(DirectorySyncError::Lost)
-            }
-            Err(SyncFailure::OtherSync) if !self.layout.is_intact_with_incarnation(instance.incarnation) => {
-                Err(DirectorySyncError::Lost)
-            }
-            Err(failure) => {
-                self.poisoned.store(true, Ordering::SeqCst);
-                Err(match failure {
-                    SyncFailure::OwnSync(source) => DirectorySyncError::OwnSync(source),
-                    SyncFailure::OtherSync => DirectorySyncError::OtherSync,
-                })
-            }
-        }
+        let is_intact = || self.layout.is_intact_with_incarnation(instance.incarnation);
+        let error = match group.join_or_start_sync(|| self.disk.sync_directory(&path)) {
+            Ok(()) => return Ok(()),
+            Err(SyncFailure::OwnSync(source)) if source.kind() != io::ErrorKind::NotFound => PutError::Sync(source),
+            Err(SyncFailure::OtherSync) if is_intact() => PutError::Poisoned,
+            Err(_) => return Err(PutError::DirectoryLost),
+        };
+        self.poisoned.store(true, Ordering::SeqCst);
+        Err(error)
     }
 
     /// Reads and verifies chunk `id`. A bad copy is quarantined and counted, and the chunk is then missing on this node.
@@ -413,20 +395,20 @@ impl ChunkDirectory {
 
     fn read_verified(&self, id: ChunkId, source: PageCacheUse) -> Result<Vec<u8>, GetError> {
         match self.inspect_copy(&id, source) {
-            CopyState::Good(bytes) => return Ok(bytes),
-            CopyState::TransientError(source) => return Err(GetError::Read { id, source }),
-            CopyState::Absent | CopyState::Bad(_) => {}
+            Ok(bytes) => return Ok(bytes),
+            Err(ReadFailure::Transient(source)) => return Err(GetError::Read { id, source }),
+            Err(ReadFailure::Absent | ReadFailure::Bad(_)) => {}
         }
         // Read again under the lock: a concurrent put may have written a good copy, which must not be quarantined.
         let _lock = self.lock_chunk(&id);
         match self.inspect_copy(&id, source) {
-            CopyState::Good(bytes) => Ok(bytes),
-            CopyState::TransientError(source) => Err(GetError::Read { id, source }),
-            CopyState::Absent => {
+            Ok(bytes) => Ok(bytes),
+            Err(ReadFailure::Transient(source)) => Err(GetError::Read { id, source }),
+            Err(ReadFailure::Absent) => {
                 self.index.remove_chunk(&id);
                 Err(GetError::Missing { id })
             }
-            CopyState::Bad(fault) => {
+            Err(ReadFailure::Bad(fault)) => {
                 self.quarantine_copy(&id, fault);
                 Err(GetError::Quarantined { id, fault })
             }
@@ -440,7 +422,7 @@ impl ChunkDirectory {
         id: ChunkId,
         may_remove: impl FnOnce(&ChunkRemovalInputs) -> bool,
     ) -> Result<RemovalOutcome, RemoveError> {
-        let instance = self.read_lock_instance();
+        let instance = self.instance.read();
         if self.poisoned.load(Ordering::SeqCst) {
             return Err(RemoveError::Poisoned);
         }
@@ -464,8 +446,8 @@ impl ChunkDirectory {
         drop(lock);
         // Without this sync, a power cut could bring back a file that nothing refers to and that no cleanup would look for.
         self.sync_partition(&instance, id).map_err(|failure| match failure {
-            DirectorySyncError::OwnSync(source) => RemoveError::Sync(source),
-            DirectorySyncError::Lost | DirectorySyncError::OtherSync => RemoveError::Poisoned,
+            PutError::Sync(source) => RemoveError::Sync(source),
+            _ => RemoveError::Poisoned,
         })?;
         increment(&self.counters.removed);
         Ok(RemovalOutcome::Removed { bytes: chunk.bytes })
@@ -501,8 +483,7 @@ impl ChunkDirectory {
         for id in listed.iter().filter(|id| !on_disk.contains(&id.to_string())) {
             let _lock = self.lock_chunk(id);
             // Check again under the lock: the copy may have been quarantined and put again since the listing.
-            if fs::symlink_metadata(self.layout.chunk_path(id))
-                .is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
+            if self.layout.chunk_path(id).symlink_metadata().is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
             {
                 self.index.remove_chunk(id);
                 vanished += 1;
@@ -561,34 +542,24 @@ impl ChunkDirectory {
     /// Saves a partition's unsaved check times. A failure risks only those times, and the next call retries.
     pub(super) fn save_check_times(&self, partition: u8) -> bool {
         let Some(entries) = self.index.take_unsaved_check_times(partition) else { return true };
-        let saved = write_durably(
-            &self.layout.check_times_path(partition),
-            &check_times::encode_check_times(partition, &entries),
-        )
-        .is_ok();
+        let bytes = check_times::encode_check_times(partition, &entries);
+        let saved = write_durably(&self.layout.check_times_path(partition), &bytes).is_ok();
         if !saved {
             self.index.mark_check_times_unsaved(partition);
         }
         saved
     }
 
-    fn inspect_copy(&self, id: &ChunkId, source: PageCacheUse) -> CopyState {
-        match self.disk.read(&self.layout.chunk_path(id), CHUNK_BYTES_MAX, source) {
-            Ok(bytes) if chunk_id(&bytes) == *id => CopyState::Good(bytes),
-            Ok(_) => CopyState::Bad(ChunkFault::Digest),
-            Err(ReadFailure::Absent) => CopyState::Absent,
-            Err(ReadFailure::NotAFile) => CopyState::Bad(ChunkFault::NotAFile),
-            Err(ReadFailure::Length) => CopyState::Bad(ChunkFault::Length),
-            Err(ReadFailure::Unreadable) => CopyState::Bad(ChunkFault::Unreadable),
-            Err(ReadFailure::Transient(source)) => CopyState::TransientError(source),
-        }
+    /// Reads the file that has a chunk's name, and verifies it.
+    fn inspect_copy(&self, id: &ChunkId, source: PageCacheUse) -> Result<Vec<u8>, ReadFailure> {
+        let bytes = self.disk.read(&self.layout.chunk_path(id), CHUNK_BYTES_MAX, source)?;
+        if chunk_id(&bytes) == *id { Ok(bytes) } else { Err(ReadFailure::Bad(ChunkFault::Digest)) }
     }
 
     /// Quarantines a bad copy. The caller holds the chunk's lock. Nothing is synced: if a power cut brings the bad copy back, a
     /// read detects it again.
     fn quarantine_copy(&self, id: &ChunkId, fault: ChunkFault) {
-        let position = ChunkFault::ALL.iter().position(|other| *other == fault).unwrap_or_default();
-        increment(&self.counters.bad[position]);
+        increment(&self.counters.bad[fault as usize]);
         self.index.remove_chunk(id);
         let from = self.layout.chunk_path(id);
         let number = self.quarantined.fetch_add(1, Ordering::Relaxed);
@@ -599,22 +570,15 @@ impl ChunkDirectory {
             return;
         }
         // If the move fails, the bad copy stays until a put replaces it, and every read rejects it.
-        let to = self
-            .layout
-            .quarantine_path()
-            .join(format!("{id}-{}", self.next_quarantine_number.fetch_add(1, Ordering::Relaxed)));
-        let _ = fs::rename(&from, to);
+        let suffix = self.next_quarantine_number.fetch_add(1, Ordering::Relaxed);
+        let _ = fs::rename(&from, self.layout.quarantine_path().join(format!("{id}-{suffix}")));
     }
 
     fn lock_chunk(&self, id: &ChunkId) -> MutexGuard<'_, ()> {
         // Use the id's last byte, because the first selects the partition. Puts that share a directory sync should not share a
         // lock.
         let stripe = usize::from(id.as_bytes()[31]) % STRIPES;
-        self.stripes[stripe].lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn read_lock_instance(&self) -> RwLockReadGuard<'_, DirectoryIncarnationState> {
-        self.instance.read().unwrap_or_else(PoisonError::into_inner)
+        self.stripes[stripe].lock()
     }
 
     fn now(&self) -> UnixSeconds {
@@ -629,13 +593,6 @@ impl ChunkDirectory {
     pub(super) fn faults(&self) -> &super::directory::syscalls::faults::Faults {
         &self.disk.faults
     }
-}
-
-/// Why the sync of a partition directory failed.
-enum DirectorySyncError {
-    Lost,
-    OwnSync(io::Error),
-    OtherSync,
 }
 
 /// A temporary file that is deleted on drop, so that a failed put frees its disk space.

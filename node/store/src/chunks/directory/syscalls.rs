@@ -1,6 +1,7 @@
 //! The system calls that this folder makes on chunk files, in one place so that a test can make one fail. This module
 //! does not interpret the bytes.
 
+use crate::chunks::error::ChunkFault;
 use plantao_net::system::page_cache;
 use rustix::fs::{Mode, OFlags};
 use std::fs::{self, File, OpenOptions};
@@ -34,12 +35,8 @@ pub(crate) enum PageCacheUse {
 #[derive(Debug)]
 pub(crate) enum ReadFailure {
     Absent,
-    /// Not a regular file: a directory, a link, a device, a pipe.
-    NotAFile,
-    /// The file is empty or exceeds the size limit.
-    Length,
-    /// A disk error or the file's permissions prevent the read.
-    Unreadable,
+    /// The file is there, but is no good copy.
+    Bad(ChunkFault),
     /// A transient error, such as running out of descriptors or memory. The file may still be good.
     Transient(io::Error),
 }
@@ -140,16 +137,18 @@ impl ChunkSyscalls {
         let file: File = match rustix::fs::open(path, flags, Mode::empty()) {
             Ok(file) => file.into(),
             // `LOOP` means a symbolic link, and `NXIO` a socket.
-            Err(rustix::io::Errno::LOOP | rustix::io::Errno::NXIO) => return Err(ReadFailure::NotAFile),
+            Err(rustix::io::Errno::LOOP | rustix::io::Errno::NXIO) => {
+                return Err(ReadFailure::Bad(ChunkFault::NotAFile));
+            }
             Err(error) => return Err(classify_read_error(error.into())),
         };
         let metadata = file.metadata().map_err(classify_read_error)?;
         if !metadata.is_file() {
-            return Err(ReadFailure::NotAFile);
+            return Err(ReadFailure::Bad(ChunkFault::NotAFile));
         }
         let length = usize::try_from(metadata.len()).unwrap_or(usize::MAX);
         if length == 0 || length > bytes_max {
-            return Err(ReadFailure::Length);
+            return Err(ReadFailure::Bad(ChunkFault::Length));
         }
         if source == PageCacheUse::Disk {
             page_cache::drop_page_cache(&file);
@@ -162,7 +161,7 @@ impl ChunkSyscalls {
             // A scrub of all images must not evict the database from the page cache.
             page_cache::drop_page_cache(&file);
         }
-        if bytes.is_empty() || bytes.len() > bytes_max { Err(ReadFailure::Length) } else { Ok(bytes) }
+        if bytes.is_empty() || bytes.len() > bytes_max { Err(ReadFailure::Bad(ChunkFault::Length)) } else { Ok(bytes) }
     }
 }
 
@@ -170,13 +169,12 @@ impl ChunkSyscalls {
 /// marks the copy as bad, so that repair replaces it and reads do not fail forever.
 fn classify_read_error(error: io::Error) -> ReadFailure {
     use rustix::io::Errno;
-    let transient = [Errno::MFILE, Errno::NFILE, Errno::NOMEM, Errno::INTR, Errno::AGAIN];
+    let errno = Errno::from_io_error(&error);
+    let is_transient = matches!(errno, Some(Errno::MFILE | Errno::NFILE | Errno::NOMEM | Errno::INTR | Errno::AGAIN));
     match error.kind() {
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => ReadFailure::Absent,
-        _ if Errno::from_io_error(&error).is_some_and(|errno| transient.contains(&errno)) => {
-            ReadFailure::Transient(error)
-        }
-        _ => ReadFailure::Unreadable,
+        _ if is_transient => ReadFailure::Transient(error),
+        _ => ReadFailure::Bad(ChunkFault::Unreadable),
     }
 }
 

@@ -64,9 +64,7 @@ impl Thumbnailer {
         let has_decoder = match kind {
             ContentType::Jpeg | ContentType::Png => true,
             ContentType::Heic => Path::new(HEIF_THUMBNAILER).exists(),
-            ContentType::Webp | ContentType::Tiff | ContentType::Bmp | ContentType::Dicom | ContentType::Document => {
-                false
-            }
+            _ => false,
         };
         self.permits.is_some() && has_decoder
     }
@@ -101,12 +99,9 @@ impl ThumbnailProcess {
     pub async fn finish(mut self) -> Result<Zeroizing<Vec<u8>>, ThumbnailError> {
         drop(self.child.stdin.take());
         let stdout = self.child.stdout.take().ok_or(ThumbnailError::Stopped)?;
+        let mut stdout = stdout.take(u64::from(THUMBNAIL_BYTES_MAX) + 1);
         let mut thumbnail_bytes = Zeroizing::new(Vec::new());
-        stdout
-            .take(u64::from(THUMBNAIL_BYTES_MAX) + 1)
-            .read_to_end(&mut thumbnail_bytes)
-            .await
-            .map_err(to_stopped_error)?;
+        stdout.read_to_end(&mut thumbnail_bytes).await.map_err(to_stopped_error)?;
         if thumbnail_bytes.len() > THUMBNAIL_BYTES_MAX as usize {
             return Err(ThumbnailError::Encode);
         }

@@ -1,6 +1,6 @@
 //! Key rotation in the keyring: following the replicated state to a new epoch, holding a second root key, and rewrapping keys.
 
-use super::{ClusterKey, KeyCacheShard, KeyError, Keyring, read_lock, write_lock};
+use super::{KeyCacheShard, KeyError, Keyring};
 use crate::crypto::archive_cipher::ArchiveKeys;
 use crate::crypto::data_key::DataKey;
 use crate::crypto::data_key::RotationSecrets;
@@ -16,12 +16,13 @@ impl Keyring {
     /// Installs the current epoch and the cluster's own data keys from the replicated state, even without the root key. An older
     /// epoch is ignored, so a caller with a stale read cannot move the keyring back.
     pub fn install_current_epoch(&self, epoch: u32, frame: Sealed, mut keys: BTreeMap<KeyOwner, WrappedKey>) {
-        let mut hierarchy = write_lock(&self.hierarchy);
+        let mut hierarchy = self.hierarchy.write();
         if hierarchy.epoch_frames.keys().next_back().is_some_and(|newest| *newest > epoch) {
             return;
         }
-        hierarchy.search = ClusterKey { wrapped: keys.remove(&KeyOwner::Search), mac: None };
-        hierarchy.tag = ClusterKey { wrapped: keys.remove(&KeyOwner::ContentTag), mac: None };
+        let cluster_keys = keys.extract_if(.., |owner, _| matches!(owner, KeyOwner::Search | KeyOwner::ContentTag));
+        hierarchy.cluster_keys = cluster_keys.collect();
+        hierarchy.macs.clear();
         hierarchy.epoch_frames = BTreeMap::from([(epoch, frame)]);
         hierarchy.epochs.clear();
         (hierarchy.rotated, hierarchy.generations) = (keys, None);
@@ -35,50 +36,46 @@ impl Keyring {
 
     /// Wipes the cache of data keys, which may still hold keys that the cluster has erased.
     pub fn clear_key_cache(&self) {
-        self.key_cache.iter().for_each(|shard| *write_lock(shard) = KeyCacheShard::default());
+        self.key_cache.iter().for_each(|shard| *shard.write() = KeyCacheShard::default());
     }
 
     /// Adds the new root key of a rotation, and keeps the root key in use.
     pub fn add_root_key(&self, root: RootKey) {
-        let mut hierarchy = write_lock(&self.hierarchy);
+        let mut hierarchy = self.hierarchy.write();
         // Until an epoch is installed, the first root key counts as the one in use.
-        let in_use = hierarchy.root().map(RootKey::id);
+        let in_use = hierarchy.root().ok().map(RootKey::id);
         hierarchy.roots.retain(|root_key| Some(root_key.id()) == in_use && root_key.id() != root.id());
         hierarchy.roots.push(root);
     }
 
     /// Wipes every root key except the one in use. Does nothing if the keyring lacks that key.
     pub fn wipe_unused_root_keys(&self) {
-        let mut hierarchy = write_lock(&self.hierarchy);
-        if let Some(in_use) = hierarchy.root().map(RootKey::id) {
+        let mut hierarchy = self.hierarchy.write();
+        if let Ok(in_use) = hierarchy.root().map(RootKey::id) {
             hierarchy.roots.retain(|root_key| root_key.id() == in_use);
         }
     }
 
     /// Whether the keyring holds any root key, in use or not.
     pub fn has_any_root_key(&self) -> bool {
-        !read_lock(&self.hierarchy).roots.is_empty()
+        !self.hierarchy.read().roots.is_empty()
     }
 
     /// Whether the keyring holds this root key, in use or not.
     pub fn has_root_key(&self, id: KeyId) -> bool {
-        read_lock(&self.hierarchy).roots.iter().any(|root| root.id() == id)
+        self.hierarchy.read().roots.iter().any(|root| root.id() == id)
     }
 
     /// Exports one root key, for this node's slot or for a member unit that has not yet reported having it.
     pub fn export_root_key_by_id(&self, id: KeyId) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
-        read_lock(&self.hierarchy)
-            .roots
-            .iter()
-            .find(|root| root.id() == id)
-            .map(RootKey::to_bytes)
-            .ok_or(KeyError::Sealed)
+        let hierarchy = self.hierarchy.read();
+        hierarchy.roots.iter().find(|root| root.id() == id).map(RootKey::to_bytes).ok_or(KeyError::Sealed)
     }
 
     /// Derives the version of a stored key that encrypts new content.
     pub fn derive_newest_version(&self, stored: DataKey) -> Result<DataKey, KeyError> {
         let wrapped = {
-            let hierarchy = read_lock(&self.hierarchy);
+            let hierarchy = self.hierarchy.read();
             if let Some(generations) = &hierarchy.generations {
                 return Ok(generations.derive_newest_version(stored));
             }
@@ -91,7 +88,7 @@ impl Keyring {
             }
         }
         let generations = Arc::new(generations);
-        let mut hierarchy = write_lock(&self.hierarchy);
+        let mut hierarchy = self.hierarchy.write();
         if hierarchy.rotated == wrapped {
             hierarchy.generations = Some(Arc::clone(&generations));
         }
@@ -106,7 +103,7 @@ impl Keyring {
     /// As [`Self::archive_keys`], but the keys also decrypt the files of past epochs.
     pub fn archive_keys_of_all_epochs(&self) -> Result<ArchiveKeys, KeyError> {
         let mut keys = self.archive_keys()?;
-        let wrapped = read_lock(&self.hierarchy).rotated.clone();
+        let wrapped = self.hierarchy.read().rotated.clone();
         for (owner, key) in wrapped.iter().filter(|(owner, _)| matches!(owner, KeyOwner::Archive(_))) {
             keys.add_past_epoch_key(&self.unwrap_stored_key(*owner, key)?);
         }
@@ -125,7 +122,7 @@ impl Keyring {
         Ok(SwitchKeys {
             root: next,
             epoch_key: root.wrap_epoch_key(self.cluster, &epoch, entropy),
-            former_epoch: wrap(KeyOwner::FormerEpoch, former.data_key()),
+            former_epoch: wrap(KeyOwner::FormerEpoch, &former.key),
             generation: wrap(KeyOwner::Generation(epoch.number()), &DataKey::generate(entropy)),
             archive: wrap(KeyOwner::Archive(former.number()), &archive.private_key_as_data_key()),
             signing_keys: ClusterSigningKeys {

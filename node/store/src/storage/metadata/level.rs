@@ -7,10 +7,10 @@
 pub use plantao_node_types::level::{LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
 
 use super::identity::{FormatLevelMark, IdentityError, NodeIdentity};
+use parking_lot::Mutex;
 use plantao_text::{Phrase, code, text};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Mutex, PoisonError};
 use tokio::sync::SetOnce;
 
 /// The program's version, as written in level marks and reported to peers.
@@ -132,7 +132,7 @@ impl FormatLevels {
 
     fn write_mark(&self, level: u32) -> Result<(), LevelError> {
         let Some((path, identity)) = &self.identity_file else { return Ok(()) };
-        let mut identity = identity.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut identity = identity.lock();
         if level > identity.level() {
             let level_mark = FormatLevelMark { level, program: PROGRAM_VERSION.to_owned() };
             *identity = identity.write_level_mark(path, level_mark).map_err(LevelError::MarkNotWritten)?;
@@ -143,7 +143,7 @@ impl FormatLevels {
 
     fn current_mark(&self) -> Option<FormatLevelMark> {
         let (_, identity) = self.identity_file.as_ref()?;
-        identity.lock().unwrap_or_else(PoisonError::into_inner).level_mark.clone()
+        identity.lock().level_mark.clone()
     }
 }
 

@@ -69,8 +69,7 @@ struct VersionedMarker<T> {
 #[derive(Debug, thiserror::Error)]
 pub enum MarkerError {
     /// The cluster continued in a newer incarnation without this node.
-    #[error(
-        "{}", text!("code-LEFT_OUT_OF_RECOVERY.detail", incarnation))]
+    #[error("{}", text!("code-LEFT_OUT_OF_RECOVERY.detail", incarnation))]
     Superseded {
         /// The newer incarnation.
         incarnation: u32,

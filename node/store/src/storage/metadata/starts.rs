@@ -8,9 +8,9 @@
 //! A count alone would not expose a copy of a stopped node: the original and the copy both count a sixth start. They
 //! draw different ids for it.
 
-use std::fmt;
 use std::path::Path;
 
+use plantao_node_types::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::identity::NodeIdentity;
@@ -22,7 +22,7 @@ use crate::storage::two_slot_file::TwoSlotFile;
 pub const START_IDS_MAX: usize = 8;
 
 /// The content of the file `starts`.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StartsRecord {
     cluster: String,
@@ -49,12 +49,14 @@ pub struct RollbackEvidence {
 }
 
 /// The data that a rolled-back directory has lost.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, derive_more::Display)]
 #[serde(rename_all = "snake_case")]
 pub enum LostData {
     /// The directory lacks a start: the node ran after the copy was made.
+    #[display("the node has since been started from another copy of the directory")]
     Start,
     /// The directory lacks committed entries that the node once had.
+    #[display("the node had the log up to {had}, and the directory has it up to {has}")]
     Entries {
         /// The last log index that the node once had.
         had: u64,
@@ -62,6 +64,7 @@ pub enum LostData {
         has: u64,
     },
     /// The directory lacks a vote that the node cast.
+    #[display("it lacks a vote that the node cast")]
     Vote,
 }
 
@@ -70,18 +73,6 @@ impl LostData {
     /// first.
     pub fn proves_data_loss(self) -> bool {
         self != Self::Start
-    }
-}
-
-impl fmt::Display for LostData {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Start => write!(f, "the node has since been started from another copy of the directory"),
-            Self::Entries { had, has } => {
-                write!(f, "the node had the log up to {had}, and the directory has it up to {has}")
-            }
-            Self::Vote => write!(f, "it lacks a vote that the node cast"),
-        }
     }
 }
 
@@ -100,20 +91,13 @@ impl StartsFile {
     pub fn record_start(path: &Path, identity: &NodeIdentity, id: u32) -> Result<Self, FsError> {
         let mut file = TwoSlotFile::<StartsRecord>::open(path)?;
         let cluster = identity.cluster.to_string();
-        let previous = file.content().filter(|previous| {
-            previous.cluster == cluster
-                && previous.node == identity.node.get()
-                && previous.incarnation == identity.incarnation
-        });
-        let mut record = previous.cloned().unwrap_or_else(|| StartsRecord {
-            cluster,
-            node: identity.node.get(),
-            incarnation: identity.incarnation,
-            count: 0,
-            ids: Vec::new(),
-            rollback_evidence: None,
-            outvoted: false,
-        });
+        let NodeIdentity { node: NodeId(node), incarnation, .. } = *identity;
+        let mut record = match file.content() {
+            Some(last) if last.cluster == cluster && last.node == node && last.incarnation == incarnation => {
+                last.clone()
+            }
+            _ => StartsRecord { cluster, node, incarnation, ..StartsRecord::default() },
+        };
         record.count = record.count.saturating_add(1);
         record.ids.insert(0, id);
         record.ids.truncate(START_IDS_MAX);

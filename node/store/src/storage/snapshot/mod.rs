@@ -10,12 +10,11 @@
 
 pub mod log_hold;
 
-use super::fs::FsError;
+use super::fs::{FsError, io_error};
 use super::keyspaces::snapshot_part_context;
-use super::state::meta::FieldReader;
 use super::state::row_cipher::RowCipher;
 use super::state::{Error as StateError, RowSource, StateMeta};
-use parts::{END_PART, HEADER_PART, PartVerifier, ROWS_PART, add_part_to_digest, decode_header, decode_rows, end_part};
+use parts::{END_PART, PartVerifier, ROWS_PART, add_part_to_digest, decode_header, decode_rows, end_part};
 use plantao_node_types::view::Row;
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -65,10 +64,6 @@ pub enum Error {
     Cancelled,
 }
 
-fn file_error<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> Error + 'a {
-    move |source| Error::File(FsError::Io { operation, path: path.to_owned(), source })
-}
-
 /// A complete snapshot whose every byte was read back and checked. After a start, [`SnapshotStore::verify_newest`] does that for the newest
 /// file. The file stays readable while this value lives, even after a newer snapshot has replaced it.
 pub struct VerifiedSnapshot {
@@ -87,74 +82,50 @@ impl std::fmt::Debug for VerifiedSnapshot {
     }
 }
 
-impl VerifiedSnapshot {
-    /// Reads and verifies a whole file: each part decrypts under its own number, and the end part has the digest of all earlier
-    /// parts. The rows were checked when the file was written, and are checked again when they are installed.
-    fn verify(path: &Path, cipher: &Arc<dyn RowCipher>) -> Result<Self, Error> {
-        let file = File::open(path).map_err(file_error("open", path))?;
-        plantao_net::system::page_cache::drop_page_cache(&file);
-        let length = file.metadata().map_err(file_error("read", path))?.len();
-        let id = read_snapshot_id(&file).map_err(file_error("read", path))?.ok_or(Error::Damaged { part: 0 })?;
-        let mut frames = FrameReader { file: &file, offset: FIRST_FRAME_OFFSET, next: 0 };
-        let mut digest = blake3::Hasher::new();
-        let mut header = None;
-        let meta = loop {
-            let number = frames.next;
-            let damaged = Error::Damaged { part: number };
-            let Some(part) = frames.read(&id, &**cipher).map_err(file_error("read", path))? else {
-                return Err(damaged);
-            };
-            match (part.first(), &header) {
-                (Some(&HEADER_PART), None) => header = Some(decode_header(&id, &part).ok_or(damaged)?),
-                (Some(&ROWS_PART), Some(_)) => {}
-                (Some(&END_PART), Some(meta)) if part == end_part(number - 1, meta.rows, &digest) => {
-                    break meta.clone();
-                }
-                _ => return Err(damaged),
-            }
-            add_part_to_digest(&mut digest, &part);
-        };
-        let parts = frames.next;
-        if frames.offset != length {
-            return Err(Error::Damaged { part: parts });
-        }
-        Ok(Self {
-            id,
-            meta: Arc::new(meta),
-            path: path.to_owned(),
-            parts,
-            cipher: Arc::clone(cipher),
-            file,
-            is_damaged: false.into(),
-        })
-    }
-
+/// How much of a snapshot file is read when it is opened.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ReadDepth {
     /// Reads the header and the lengths of the other parts.
-    fn read_header(path: &Path, cipher: &Arc<dyn RowCipher>) -> Result<Self, Error> {
-        let file = File::open(path).map_err(file_error("open", path))?;
-        let length = file.metadata().map_err(file_error("read", path))?.len();
-        let id = read_snapshot_id(&file).map_err(file_error("read", path))?.ok_or(Error::Damaged { part: 0 })?;
+    Header,
+    /// Reads and verifies the whole file: each part decrypts under its own number, and the end part has the digest of all earlier
+    /// parts. The rows were checked when the file was written, and are checked again when they are installed.
+    AllParts,
+}
+
+impl VerifiedSnapshot {
+    fn open(path: &Path, cipher: &Arc<dyn RowCipher>, depth: ReadDepth) -> Result<Self, Error> {
+        let file = File::open(path).map_err(io_error("open", path))?;
+        if depth == ReadDepth::AllParts {
+            plantao_net::system::page_cache::drop_page_cache(&file);
+        }
+        let read_error = &io_error("read", path);
+        let length = file.metadata().map_err(read_error)?.len();
+        let id = read_snapshot_id(&file).map_err(read_error)?.ok_or(Error::Damaged { part: 0 })?;
         let mut frames = FrameReader { file: &file, offset: FIRST_FRAME_OFFSET, next: 0 };
-        let header = frames.read(&id, &**cipher).map_err(file_error("read", path))?;
-        let header = header.filter(|part| part.first() == Some(&HEADER_PART));
-        let meta = header.and_then(|part| decode_header(&id, &part)).ok_or(Error::Damaged { part: 0 })?;
-        while frames.offset < length {
-            frames.skip().map_err(file_error("read", path))?.ok_or(Error::Damaged { part: frames.next })?;
+        let header = frames.read(&id, &**cipher).map_err(read_error)?.ok_or(Error::Damaged { part: 0 })?;
+        let meta = Arc::new(decode_header(&id, &header).ok_or(Error::Damaged { part: 0 })?);
+        if depth == ReadDepth::AllParts {
+            let mut digest = blake3::Hasher::new();
+            add_part_to_digest(&mut digest, &header);
+            loop {
+                let number = frames.next;
+                match frames.read(&id, &**cipher).map_err(read_error)? {
+                    Some(part) if part.first() == Some(&ROWS_PART) => add_part_to_digest(&mut digest, &part),
+                    Some(part) if part == end_part(number - 1, meta.rows, &digest) => break,
+                    _ => return Err(Error::Damaged { part: number }),
+                }
+            }
+        } else {
+            while frames.offset < length {
+                frames.skip().map_err(read_error)?.ok_or(Error::Damaged { part: frames.next })?;
+            }
         }
         let parts = frames.next;
         // A snapshot has at least a header and an end part.
         if frames.offset != length || parts < 2 {
             return Err(Error::Damaged { part: parts });
         }
-        Ok(Self {
-            id,
-            meta: Arc::new(meta),
-            path: path.to_owned(),
-            parts,
-            cipher: Arc::clone(cipher),
-            file,
-            is_damaged: false.into(),
-        })
+        Ok(Self { id, meta, path: path.to_owned(), parts, cipher: Arc::clone(cipher), file, is_damaged: false.into() })
     }
 
     /// The snapshot's id, which is the same on every node.
@@ -180,7 +151,7 @@ impl VerifiedSnapshot {
     /// Converts the result of reading a part, and marks the snapshot as damaged if the read failed.
     fn mark_damaged_if_failed<T>(&self, read: io::Result<Option<T>>, part: u32) -> Result<T, Error> {
         self.is_damaged.fetch_or(!matches!(read, Ok(Some(_))), Ordering::Relaxed);
-        read.map_err(file_error("read", &self.path))?.ok_or(Error::Damaged { part })
+        read.map_err(io_error("read", &self.path))?.ok_or(Error::Damaged { part })
     }
 
     /// Returns a reader of the plaintext parts from number `first` on, for sending to a peer.
@@ -193,8 +164,8 @@ impl VerifiedSnapshot {
     }
 
     /// Returns the snapshot's rows, for installing them in a state store.
-    pub fn row_source(self: &Arc<Self>) -> Result<SnapshotRows, Error> {
-        Ok(SnapshotRows { reader: self.reader(1)? })
+    pub fn row_source(self: &Arc<Self>) -> Result<impl RowSource + use<>, Error> {
+        self.reader(1)
     }
 }
 
@@ -208,11 +179,8 @@ fn try_read_exact_at(file: &File, bytes: &mut [u8], offset: u64) -> io::Result<b
 
 fn read_snapshot_id(file: &File) -> io::Result<Option<SnapshotId>> {
     let mut head = [0; FIRST_FRAME_OFFSET as usize];
-    if !try_read_exact_at(file, &mut head, 0)? {
-        return Ok(None);
-    }
-    let mut reader = FieldReader { rest: &head };
-    Ok((reader.take_array::<8>() == Some(*MAGIC)).then(|| reader.take_array()).flatten())
+    let is_complete = try_read_exact_at(file, &mut head, 0)?;
+    Ok(head.last_chunk().copied().filter(|_| is_complete && head.starts_with(MAGIC)))
 }
 
 /// Iterates over the frames of a file. `Ok(None)` means that a frame is incomplete or fails to decrypt.
@@ -242,9 +210,7 @@ impl FrameReader<'_> {
         if !try_read_exact_at(self.file, &mut ciphertext, self.offset + 4)? {
             return Ok(None);
         }
-        let Ok(part) = cipher.decrypt(&snapshot_part_context(id, self.next), &ciphertext) else {
-            return Ok(None);
-        };
+        let Ok(part) = cipher.decrypt(&snapshot_part_context(id, self.next), &ciphertext) else { return Ok(None) };
         self.offset += 4 + length as u64;
         self.next += 1;
         Ok(Some(part))
@@ -273,14 +239,9 @@ impl SnapshotReader {
     }
 }
 
-/// The rows of a snapshot, part by part.
-pub struct SnapshotRows {
-    reader: SnapshotReader,
-}
-
-impl RowSource for SnapshotRows {
+impl RowSource for SnapshotReader {
     fn next_rows(&mut self) -> Result<Vec<Row>, StateError> {
-        while let Some((_, part)) = self.reader.next_part().map_err(|_| StateError::SnapshotMismatch)? {
+        while let Some((_, part)) = self.next_part().map_err(|_| StateError::SnapshotMismatch)? {
             if let Some((&ROWS_PART, rows)) = part.split_first() {
                 let rows = decode_rows(rows).ok_or(StateError::SnapshotMismatch)?;
                 if !rows.is_empty() {
@@ -313,28 +274,21 @@ impl std::fmt::Debug for SnapshotReceiver {
 impl SnapshotReceiver {
     /// Opens the file at `path`, keeps its leading valid parts, and drops the rest.
     fn resume(path: PathBuf, id: SnapshotId, cipher: Arc<dyn RowCipher>) -> Result<Self, Error> {
-        let file = OpenOptions::new()
-            .read(true)
-            .write(true)
-            .create(true)
-            .truncate(false)
-            .mode(0o600)
-            .open(&path)
-            .map_err(file_error("open", &path))?;
+        let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(&path);
+        let file = file.map_err(io_error("open", &path))?;
         let mut verifier = PartVerifier::default();
         let mut offset = FIRST_FRAME_OFFSET;
-        if read_snapshot_id(&file).map_err(file_error("read", &path))? == Some(id) {
+        if read_snapshot_id(&file).map_err(io_error("read", &path))? == Some(id) {
             let mut frames = FrameReader { file: &file, offset, next: 0 };
-            while let Some(part) = frames.read(&id, &*cipher).map_err(file_error("read", &path))? {
-                if verifier.accept_part(&id, &part).is_none() {
-                    break;
-                }
+            while let Some(part) = frames.read(&id, &*cipher).map_err(io_error("read", &path))?
+                && verifier.accept_part(&id, &part).is_some()
+            {
                 offset = frames.offset;
             }
         } else {
-            file.write_all_at(&[MAGIC.as_slice(), &id].concat(), 0).map_err(file_error("write", &path))?;
+            file.write_all_at(&[MAGIC.as_slice(), &id].concat(), 0).map_err(io_error("write", &path))?;
         }
-        file.set_len(offset).map_err(file_error("write", &path))?;
+        file.set_len(offset).map_err(io_error("write", &path))?;
         Ok(Self { id, path, file, offset, synced: FIRST_FRAME_OFFSET, verifier, cipher })
     }
 
@@ -353,7 +307,7 @@ impl SnapshotReceiver {
     }
 
     fn discard_parts(&mut self) -> Result<(), Error> {
-        self.file.set_len(FIRST_FRAME_OFFSET).map_err(file_error("write", &self.path))?;
+        self.file.set_len(FIRST_FRAME_OFFSET).map_err(io_error("write", &self.path))?;
         self.verifier = PartVerifier::default();
         (self.offset, self.synced) = (FIRST_FRAME_OFFSET, FIRST_FRAME_OFFSET);
         Ok(())
@@ -378,19 +332,18 @@ impl SnapshotReceiver {
             return Err(Error::Damaged { part: number });
         }
         let ciphertext = self.cipher.encrypt(&snapshot_part_context(&self.id, number), part);
-        let mut frame = Vec::with_capacity(ciphertext.len() + 4);
-        frame.extend_from_slice(&u32::try_from(ciphertext.len()).expect("bounded by PART_BYTES_MAX").to_be_bytes());
-        frame.extend_from_slice(&ciphertext);
+        let length = u32::try_from(ciphertext.len()).expect("bounded by PART_BYTES_MAX");
+        let frame = [&length.to_be_bytes()[..], &ciphertext].concat();
         if let Err(source) = self.file.write_all_at(&frame, self.offset) {
             self.verifier = previous;
-            return Err(file_error("write", &self.path)(source));
+            return Err(io_error("write", &self.path)(source).into());
         }
         self.offset += frame.len() as u64;
         if self.offset - self.synced >= SYNC_BYTES {
             if let Err(source) = self.file.sync_data() {
                 // A failed sync may have lost the written data, and a later sync would not report that.
                 self.discard_parts()?;
-                return Err(file_error("sync", &self.path)(source));
+                return Err(io_error("sync", &self.path)(source).into());
             }
             self.synced = self.offset;
         }

@@ -9,8 +9,9 @@
 //! The id is a digest of the header's meta, and one rule cuts the parts. Every node therefore makes the same parts from
 //! the same rows, and an interrupted transfer can resume from any other node.
 
-use crate::storage::state::meta::{FieldReader, META_BYTES};
-use crate::storage::state::{EntryId, StateMeta, digest, instance, meta};
+use crate::storage::state::instance::RowCountAndDigest;
+use crate::storage::state::meta::{FieldReader, META_BYTES, append_row};
+use crate::storage::state::{EntryId, StateMeta, digest, meta};
 use plantao_node_types::view::Row;
 
 const VERSION: u8 = 1;
@@ -29,12 +30,8 @@ pub type SnapshotId = [u8; 16];
 
 /// The id of the snapshot that a state with this meta makes.
 pub fn snapshot_id(meta: &StateMeta) -> SnapshotId {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(b"plantao snapshot 1");
-    hasher.update(&meta::encode_meta(meta));
-    let mut id = [0; 16];
-    id.copy_from_slice(&hasher.finalize().as_bytes()[..16]);
-    id
+    let digest = blake3::Hasher::new().update(b"plantao snapshot 1").update(&meta::encode_meta(meta)).finalize();
+    *digest.as_bytes().first_chunk().expect("a digest has 32 bytes")
 }
 
 /// Checks the parts of one snapshot in order, while the snapshot is built or received.
@@ -43,9 +40,7 @@ pub(super) struct PartVerifier {
     /// The number of the next expected part.
     pub(super) next: u32,
     meta: Option<StateMeta>,
-    last_key: Option<Vec<u8>>,
-    rows: u64,
-    content: [u8; 32],
+    tally: RowCountAndDigest,
     digest: blake3::Hasher,
     /// Whether the end part was accepted.
     pub(super) is_complete: bool,
@@ -61,27 +56,11 @@ impl PartVerifier {
         match (*kind, &self.meta) {
             (HEADER_PART, None) => self.meta = Some(decode_header(id, part)?),
             (ROWS_PART, Some(_)) if !rest.is_empty() => {
-                let mut last = self.last_key.clone();
-                let (mut rows, mut content) = (self.rows, self.content);
-                for (key, value) in decode_rows(rest)? {
-                    if last.as_ref().is_some_and(|last| *last >= key)
-                        || instance::check_row_limits(&key, Some(&value)).is_err()
-                    {
-                        return None;
-                    }
-                    rows += 1;
-                    digest::add_row(&mut content, &key, &value);
-                    last = Some(key);
-                }
-                (self.last_key, self.rows, self.content) = (last, rows, content);
+                let mut tally = self.tally.clone();
+                tally.add_rows(&decode_rows(rest)?).ok()?;
+                self.tally = tally;
             }
-            (END_PART, Some(meta)) => {
-                let is_whole = meta.rows == self.rows && meta.content == self.content;
-                if !is_whole || part != self.end_part() {
-                    return None;
-                }
-                self.is_complete = true;
-            }
+            (END_PART, Some(meta)) if self.tally.matches(meta) && part == self.end_part() => self.is_complete = true,
             _ => return None,
         }
         add_part_to_digest(&mut self.digest, part);
@@ -90,7 +69,7 @@ impl PartVerifier {
     }
 
     pub(super) fn end_part(&self) -> Vec<u8> {
-        end_part(self.next - 1, self.rows, &self.digest)
+        end_part(self.next - 1, self.tally.rows, &self.digest)
     }
 }
 
@@ -102,39 +81,23 @@ pub(super) fn add_part_to_digest(digest: &mut blake3::Hasher, part: &[u8]) {
 
 /// Builds the end part. `digest` covers the header and the `parts` parts with rows.
 pub(super) fn end_part(parts: u32, rows: u64, digest: &blake3::Hasher) -> Vec<u8> {
-    let mut part = vec![END_PART];
-    part.extend_from_slice(&parts.to_be_bytes());
-    part.extend_from_slice(&rows.to_be_bytes());
-    part.extend_from_slice(digest.finalize().as_bytes());
-    part
+    [&[END_PART][..], &parts.to_be_bytes(), &rows.to_be_bytes(), digest.finalize().as_bytes()].concat()
 }
 
 pub(super) fn decode_header(id: &SnapshotId, part: &[u8]) -> Option<StateMeta> {
-    let mut reader = FieldReader { rest: part };
-    if reader.take_array()? != [HEADER_PART, VERSION] || reader.take_array()? != *id {
-        return None;
-    }
+    let mut reader = FieldReader { rest: part.strip_prefix(&[HEADER_PART, VERSION])?.strip_prefix(id)? };
     let meta = meta::decode_meta(reader.take_slice(META_BYTES)?, reader.rest)?;
     (snapshot_id(&meta) == *id).then_some(meta)
 }
 
 pub(super) fn encode_header_part(id: &SnapshotId, meta: &StateMeta) -> Vec<u8> {
-    let mut part = vec![HEADER_PART, VERSION];
-    part.extend_from_slice(id);
-    part.extend_from_slice(&meta::encode_meta(meta));
-    part.extend_from_slice(&meta.membership);
-    part
+    [&[HEADER_PART, VERSION][..], id, &meta::encode_meta(meta), &meta.membership].concat()
 }
 
 pub(super) fn encode_rows_part(rows: &[Row]) -> Vec<u8> {
     let mut part = vec![ROWS_PART];
     for (key, value) in rows {
-        let key_length = u16::try_from(key.len()).expect("domain keys are at most KEY_BYTES_MAX long");
-        let value_length = u32::try_from(value.len()).expect("values are at most ROW_BYTES_MAX long");
-        part.extend_from_slice(&key_length.to_be_bytes());
-        part.extend_from_slice(&value_length.to_be_bytes());
-        part.extend_from_slice(key);
-        part.extend_from_slice(value);
+        append_row(&mut part, key, value);
     }
     part
 }
@@ -143,9 +106,8 @@ pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
     let mut reader = FieldReader { rest: bytes };
     let mut rows = Vec::new();
     while !reader.rest.is_empty() {
-        let key_length = usize::from(u16::from_be_bytes(reader.take_array()?));
-        let value_length = u32::from_be_bytes(reader.take_array()?) as usize;
-        rows.push((reader.take_slice(key_length)?.to_vec(), reader.take_slice(value_length)?.to_vec()));
+        let (key, value) = reader.take_row()?;
+        rows.push((key.to_vec(), value.to_vec()));
     }
     Some(rows)
 }

@@ -3,16 +3,17 @@
 
 use super::log_hold::ArchiveLogHold;
 use super::parts::{PART_BYTES, encode_header_part, encode_rows_part};
-use super::{Error, SnapshotId, SnapshotReceiver, VerifiedSnapshot, file_error, snapshot_id};
-use crate::storage::fs::{TEMPORARY_SUFFIX, create_dir_durably, rename_durably, sync_dir};
+use super::{Error, ReadDepth, SnapshotId, SnapshotReceiver, VerifiedSnapshot, snapshot_id};
+use crate::storage::fs::{TEMPORARY_SUFFIX, create_dir_durably, io_error, list_dir, rename_durably, sync_dir};
 use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::state::{FrozenView, StateStore};
 use crate::storage::threads::Parallelism;
 use crate::storage::wal::WalState;
+use parking_lot::Mutex;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::watch;
 
 /// Snapshot files to keep. An older snapshot is useless, because most log entries after it are purged.
@@ -20,6 +21,7 @@ const SNAPSHOTS_KEPT: usize = 1;
 const SUFFIX: &str = ".snapshot";
 const BAD_SUFFIX: &str = ".bad";
 
+type SnapshotResult = Result<Arc<VerifiedSnapshot>, Error>;
 type CurrentSnapshot = Option<Arc<VerifiedSnapshot>>;
 
 /// The directory of snapshot files of one node.
@@ -59,11 +61,9 @@ impl SnapshotStore {
             damaged_file_count: AtomicUsize::new(0),
             log_hold: ArchiveLogHold::default(),
         };
-        let newest = snapshots.find_newest_readable(VerifiedSnapshot::read_header)?;
-        *snapshots.lock_current() = newest;
-        for path in snapshots.files_with_suffix(&format!(".building{TEMPORARY_SUFFIX}"))? {
-            fs::remove_file(&path).map_err(file_error("remove", &path))?;
-        }
+        let newest = snapshots.find_newest_readable(ReadDepth::Header)?;
+        *snapshots.current.lock() = newest;
+        remove_files(snapshots.files_with_suffix(&format!(".building{TEMPORARY_SUFFIX}"))?)?;
         snapshots.prune_old_files()?;
         Ok(snapshots)
     }
@@ -90,8 +90,8 @@ impl SnapshotStore {
     fn verify_newest_with(&self, choose: fn(CurrentSnapshot, CurrentSnapshot) -> CurrentSnapshot) -> Result<(), Error> {
         if self.is_unverified.load(Ordering::Acquire) {
             let previous = self.current();
-            let newest = self.find_newest_readable(VerifiedSnapshot::verify);
-            let mut current = self.lock_current();
+            let newest = self.find_newest_readable(ReadDepth::AllParts);
+            let mut current = self.current.lock();
             if current.as_ref().map(Arc::as_ptr) == previous.as_ref().map(Arc::as_ptr) {
                 *current = choose(previous, newest?);
             }
@@ -100,18 +100,15 @@ impl SnapshotStore {
         Ok(())
     }
 
-    /// Returns the newest file that `read` accepts, and sets aside the newer, damaged files.
-    fn find_newest_readable(
-        &self,
-        read: fn(&Path, &Arc<dyn RowCipher>) -> Result<VerifiedSnapshot, Error>,
-    ) -> Result<Option<Arc<VerifiedSnapshot>>, Error> {
+    /// Returns the newest file that is intact as far as `depth` reads it, and sets aside the newer, damaged files.
+    fn find_newest_readable(&self, depth: ReadDepth) -> Result<CurrentSnapshot, Error> {
         for path in self.files_with_suffix(SUFFIX)?.into_iter().rev() {
-            match read(&path, &self.cipher) {
+            match VerifiedSnapshot::open(&path, &self.cipher, depth) {
                 Ok(snapshot) => return Ok(Some(Arc::new(snapshot))),
                 Err(Error::Damaged { .. }) => {
-                    let mut bad = path.clone().into_os_string();
-                    bad.push(BAD_SUFFIX);
-                    rename_durably(&path, Path::new(&bad))?;
+                    let mut bad = path.clone();
+                    bad.as_mut_os_string().push(BAD_SUFFIX);
+                    rename_durably(&path, &bad)?;
                     self.damaged_file_count.fetch_add(1, Ordering::Relaxed);
                 }
                 Err(error) => return Err(error),
@@ -120,29 +117,18 @@ impl SnapshotStore {
         Ok(None)
     }
 
-    fn lock_current(&self) -> std::sync::MutexGuard<'_, CurrentSnapshot> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Lists the files whose names end in `suffix`, oldest log index first.
     fn files_with_suffix(&self, suffix: &str) -> Result<Vec<PathBuf>, Error> {
-        let mut files = Vec::new();
-        for entry in fs::read_dir(&self.dir).map_err(file_error("list", &self.dir))? {
-            let path = entry.map_err(file_error("list", &self.dir))?.path();
-            if path.to_str().is_some_and(|name| name.ends_with(suffix)) {
-                files.push(path);
-            }
-        }
-        files.sort();
+        let mut files = list_dir(&self.dir).map_err(io_error("list", &self.dir))?;
+        files.retain(|path| path.to_str().is_some_and(|name| name.ends_with(suffix)));
         Ok(files)
     }
 
     fn prune_old_files(&self) -> Result<(), Error> {
         for suffix in [SUFFIX, BAD_SUFFIX] {
-            let files = self.files_with_suffix(suffix)?;
-            for path in files.iter().take(files.len().saturating_sub(SNAPSHOTS_KEPT)) {
-                fs::remove_file(path).map_err(file_error("remove", path))?;
-            }
+            let mut files = self.files_with_suffix(suffix)?;
+            files.truncate(files.len().saturating_sub(SNAPSHOTS_KEPT));
+            remove_files(files)?;
         }
         Ok(sync_dir(&self.dir)?)
     }
@@ -154,13 +140,9 @@ impl SnapshotStore {
     pub fn remove_all_but_current(&self) -> Result<(), Error> {
         let Some(current) = self.current() else { return Ok(()) };
         let older = self.files_with_suffix(SUFFIX)?.into_iter().filter(|path| *path < current.path);
+        let bad = self.files_with_suffix(BAD_SUFFIX)?;
         // A transfer that is still running has to start again.
-        for path in older
-            .chain(self.files_with_suffix(BAD_SUFFIX)?)
-            .chain(self.files_with_suffix(&format!(".receiving{TEMPORARY_SUFFIX}"))?)
-        {
-            fs::remove_file(&path).map_err(file_error("remove", &path))?;
-        }
+        remove_files(older.chain(bad).chain(self.files_with_suffix(&format!(".receiving{TEMPORARY_SUFFIX}"))?))?;
         Ok(sync_dir(&self.dir)?)
     }
 
@@ -171,33 +153,27 @@ impl SnapshotStore {
 
     /// The newest verified snapshot.
     pub fn current(&self) -> Option<Arc<VerifiedSnapshot>> {
-        self.lock_current().clone()
+        self.current.lock().clone()
     }
 
     /// Writes all rows of a frozen view to a file, syncs it, reads it back, and makes it the current snapshot. This reads every
     /// row, so call it on a dedicated thread.
-    pub fn build(&self, frozen: &mut dyn FrozenView) -> Result<Arc<VerifiedSnapshot>, Error> {
+    pub fn build(&self, frozen: &mut dyn FrozenView) -> SnapshotResult {
         self.build_with_threads(frozen, Parallelism::One)
     }
 
     /// As [`SnapshotStore::build`]; with several threads, it writes a part while it reads the next one.
-    pub fn build_with_threads(
-        &self,
-        frozen: &mut dyn FrozenView,
-        threads: Parallelism,
-    ) -> Result<Arc<VerifiedSnapshot>, Error> {
-        let _guard = self.building.lock().unwrap_or_else(PoisonError::into_inner);
+    pub fn build_with_threads(&self, frozen: &mut dyn FrozenView, threads: Parallelism) -> SnapshotResult {
+        let _guard = self.building.lock();
         let id = snapshot_id(frozen.meta());
         if let Some(current) = self.current().filter(|current| current.id == id && !current.is_damaged()) {
             return Ok(current);
         }
         let path = self.dir.join(format!("{}.building{TEMPORARY_SUFFIX}", id_to_hex(&id)));
-        let result = self.write_snapshot_file(frozen, id, path.clone(), threads);
-        if result.is_err() {
-            // A leftover file would only use disk space until the next start removes it.
-            let _ = fs::remove_file(&path);
-        }
-        result
+        let writer = SnapshotReceiver::resume(path.clone(), id, Arc::clone(&self.cipher));
+        let result = writer.and_then(|writer| self.write_parts(frozen, writer, threads));
+        // A leftover file would only use disk space until the next start removes it.
+        result.inspect_err(|_| drop(fs::remove_file(&path)))
     }
 
     /// Aborts the running build at its next part and refuses later builds, so that a stopping node does not wait for a snapshot.
@@ -221,11 +197,7 @@ impl SnapshotStore {
     /// A node applies committed entries even before its own log has synced them. After a crash its rows can thus be ahead of its
     /// log, and Raft restarts the log after the applied index. Without a snapshot at that index, a lagging follower cannot catch
     /// up.
-    pub fn build_if_behind_log(
-        &self,
-        log: &WalState,
-        store: &dyn StateStore,
-    ) -> Result<Option<Arc<VerifiedSnapshot>>, Error> {
+    pub fn build_if_behind_log(&self, log: &WalState, store: &dyn StateStore) -> Result<CurrentSnapshot, Error> {
         let applied = store.meta().applied.map(|entry| entry.index);
         let is_ahead = applied > log.last.map(|entry| entry.index);
         let purged = if is_ahead { applied } else { log.purged.map(|entry| entry.index) };
@@ -237,19 +209,17 @@ impl SnapshotStore {
         Ok(Some(snapshot))
     }
 
-    fn write_snapshot_file(
+    fn write_parts(
         &self,
         frozen: &mut dyn FrozenView,
-        id: SnapshotId,
-        path: PathBuf,
+        mut writer: SnapshotReceiver,
         threads: Parallelism,
-    ) -> Result<Arc<VerifiedSnapshot>, Error> {
-        let mut writer = SnapshotReceiver::resume(path, id, Arc::clone(&self.cipher))?;
+    ) -> SnapshotResult {
         // An earlier attempt may have left parts in the file. This build reads the rows from the beginning, so it discards them.
         if writer.next_part() > 0 {
             writer.discard_parts()?;
         }
-        writer.accept_part(0, &encode_header_part(&id, frozen.meta()))?;
+        writer.accept_part(0, &encode_header_part(&writer.id, frozen.meta()))?;
         let parts = std::iter::from_fn(|| {
             if *self.is_cancelled.borrow() {
                 return Some(Err(Error::Cancelled));
@@ -274,36 +244,27 @@ impl SnapshotStore {
     pub fn start_receiving(&self, id: SnapshotId) -> Result<SnapshotReceiver, Error> {
         let suffix = format!(".receiving{TEMPORARY_SUFFIX}");
         let path = self.dir.join(format!("{}{suffix}", id_to_hex(&id)));
-        for other in self.files_with_suffix(&suffix)? {
-            if other != path {
-                fs::remove_file(&other).map_err(file_error("remove", &other))?;
-            }
-        }
+        remove_files(self.files_with_suffix(&suffix)?.into_iter().filter(|other| *other != path))?;
         SnapshotReceiver::resume(path, id, Arc::clone(&self.cipher))
     }
 
     /// Syncs a complete file, reads it back, and makes it the current snapshot unless the current one is newer. A file that
     /// cannot be synced or read back is removed.
-    pub fn finish_and_make_current(&self, receiver: SnapshotReceiver) -> Result<Arc<VerifiedSnapshot>, Error> {
+    pub fn finish_and_make_current(&self, receiver: SnapshotReceiver) -> SnapshotResult {
         let SnapshotReceiver { path, file, verifier, cipher, .. } = receiver;
         if !verifier.is_complete {
             return Err(Error::Incomplete { expected: verifier.next });
         }
-        let synced = file.sync_all().map_err(file_error("sync", &path));
-        let mut verified = match synced.and_then(|()| VerifiedSnapshot::verify(&path, &cipher)) {
-            Ok(verified) => verified,
-            Err(error) => {
-                let _ = fs::remove_file(&path);
-                return Err(error);
-            }
-        };
+        let synced = file.sync_all().map_err(io_error("sync", &path)).map_err(Error::File);
+        let read_back = synced.and_then(|()| VerifiedSnapshot::open(&path, &cipher, ReadDepth::AllParts));
+        let mut verified = read_back.inspect_err(|_| drop(fs::remove_file(&path)))?;
         let index = verified.meta.applied.map_or(0, |entry| entry.index);
         let target = self.dir.join(format!("{index:020}-{}{SUFFIX}", id_to_hex(&verified.id)));
         rename_durably(&path, &target)?;
         verified.path = target;
         let verified = Arc::new(verified);
         {
-            let mut current = self.lock_current();
+            let mut current = self.current.lock();
             if current.as_ref().is_none_or(|current| current.meta.applied <= verified.meta.applied) {
                 *current = Some(Arc::clone(&verified));
             }
@@ -311,6 +272,10 @@ impl SnapshotStore {
         self.prune_old_files()?;
         Ok(verified)
     }
+}
+
+fn remove_files(paths: impl IntoIterator<Item = PathBuf>) -> Result<(), Error> {
+    Ok(paths.into_iter().try_for_each(|path| fs::remove_file(&path).map_err(io_error("remove", &path)))?)
 }
 
 fn id_to_hex(id: &SnapshotId) -> String {

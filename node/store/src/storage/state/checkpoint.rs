@@ -57,17 +57,14 @@ pub(crate) struct CheckpointFile {
     file: File,
     path: PathBuf,
     sequence: u64,
-    record: CheckpointRecord,
+    /// The last durable record.
+    pub(crate) record: CheckpointRecord,
 }
 
 impl CheckpointFile {
     /// Creates or replaces the file.
     pub(crate) fn create(path: &Path, record: CheckpointRecord) -> Result<Self, FsError> {
-        let mut bytes = vec![0; 2 * SLOT_BYTES];
-        let slot = encode_slot(0, &record);
-        bytes[..slot.len()].copy_from_slice(&slot);
-        bytes[SLOT_BYTES..SLOT_BYTES + slot.len()].copy_from_slice(&slot);
-        write_durably(path, &bytes)?;
+        write_durably(path, &encode_slot(0, &record).repeat(2))?;
         Ok(Self { file: open_read_write(path)?, path: path.to_owned(), sequence: 0, record })
     }
 
@@ -81,20 +78,9 @@ impl CheckpointFile {
         };
         let slots = [bytes.get(..SLOT_BYTES), bytes.get(SLOT_BYTES..)];
         let newest = slots.into_iter().flatten().filter_map(decode_slot).max_by_key(|(sequence, _)| *sequence);
-        Ok(match newest {
-            None => LoadedCheckpoint::Damaged,
-            Some((sequence, record)) => LoadedCheckpoint::Valid(Box::new(Self {
-                file: open_read_write(path)?,
-                path: path.to_owned(),
-                sequence,
-                record,
-            })),
-        })
-    }
-
-    /// The last durable record.
-    pub(crate) fn record(&self) -> &CheckpointRecord {
-        &self.record
+        let Some((sequence, record)) = newest else { return Ok(LoadedCheckpoint::Damaged) };
+        let file = Self { file: open_read_write(path)?, path: path.to_owned(), sequence, record };
+        Ok(LoadedCheckpoint::Valid(Box::new(file)))
     }
 
     /// Replaces the record; returns when both slots are on disk.
@@ -147,16 +133,10 @@ fn decode_slot(slot: &[u8]) -> Option<(u64, CheckpointRecord)> {
     if *blake3::hash(body).as_bytes() != *digest || padding.iter().any(|byte| *byte != 0) {
         return None;
     }
-    let mut reader = FieldReader { rest: body };
-    if reader.take_array::<8>()? != *MAGIC {
-        return None;
-    }
+    let mut reader = FieldReader { rest: body.strip_prefix(MAGIC)? };
     let sequence = reader.take_u64()?;
-    let owner = StateOwner {
-        cluster: ClusterId::from_bytes(reader.take_array()?),
-        incarnation: reader.take_u64()?,
-        node: NodeId(reader.take_u64()?),
-    };
+    let cluster = ClusterId::from_bytes(reader.take_array()?);
+    let owner = StateOwner { cluster, incarnation: reader.take_u64()?, node: NodeId(reader.take_u64()?) };
     let engine = match reader.take_array::<1>()? {
         [1] => EngineKind::Fjall,
         [2] => EngineKind::Sled,
@@ -184,7 +164,7 @@ mod tests {
 
     fn read(path: &Path) -> Option<CheckpointRecord> {
         match CheckpointFile::read(path).unwrap() {
-            LoadedCheckpoint::Valid(checkpoint) => Some(checkpoint.record().clone()),
+            LoadedCheckpoint::Valid(checkpoint) => Some(checkpoint.record.clone()),
             LoadedCheckpoint::Damaged => None,
             LoadedCheckpoint::Missing => panic!("missing"),
         }

@@ -13,6 +13,7 @@
 
 use super::engine::{RawBatch, RawRowView, catch_panic};
 use super::meta::FieldReader;
+use super::rows::RowReader;
 use super::{Error, StateMeta, rows};
 use crate::storage::keyspaces::CHECKSUM_KEY;
 use crate::storage::state::row_cipher::RowCipher;
@@ -75,12 +76,7 @@ impl StoredRowsChecksum {
     }
 
     /// Subtracts a domain row and its parts, as the engine currently stores them. `length` is the length of the row's value.
-    pub(crate) fn remove_row_and_parts(
-        &mut self,
-        raw: &dyn RawRowView,
-        key: &[u8],
-        length: usize,
-    ) -> Result<(), Error> {
+    pub(crate) fn remove_row(&mut self, raw: &dyn RawRowView, key: &[u8], length: usize) -> Result<(), Error> {
         // An empty value is stored unencrypted, so its stored bytes are known without a read.
         if length == 0 {
             self.remove_stored_row(key, &[]);
@@ -107,19 +103,14 @@ impl StoredRowsChecksum {
         batch.push((CHECKSUM_KEY.to_vec(), Some(cipher.encrypt(CHECKSUM_KEY, &value))));
     }
 
-    /// The checksum that was written with `meta`, if the engine has it.
-    pub(crate) fn read_checksum_row(
-        raw: &dyn RawRowView,
-        cipher: &dyn RowCipher,
-        schema: &'static RowSchema,
-        meta: &StateMeta,
-    ) -> Result<Option<Self>, Error> {
-        let value = catch_panic("read", || raw.get(CHECKSUM_KEY))?
-            .and_then(|ciphertext| cipher.decrypt(CHECKSUM_KEY, &ciphertext).ok());
-        Ok(value.and_then(|value| {
+    /// The checksum that was written with `meta`, if the engine has it. `self` supplies only the secret and the schema.
+    pub(crate) fn read_checksum_row(self, engine: RowReader<'_>, meta: &StateMeta) -> Result<Option<Self>, Error> {
+        let stored = engine.get_stored(CHECKSUM_KEY)?;
+        Ok(stored.and_then(|ciphertext| {
+            let value = engine.cipher.decrypt(CHECKSUM_KEY, &ciphertext).ok()?;
             let mut sums = FieldReader { rest: value.strip_prefix(&meta.content)? };
             let [sum, history_sum] = [sums.take_array()?, sums.take_array()?].map(u128::from_be_bytes);
-            Some(Self { sum, history_sum, ..Self::new(cipher, schema) })
+            Some(Self { sum, history_sum, ..self })
         }))
     }
 }

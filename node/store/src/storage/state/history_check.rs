@@ -12,16 +12,16 @@
 //! the check, and if one log entry waits, so do those after it. If the check finds damage, the node stops, and rebuilds
 //! its rows at the next start.
 
+use super::Error;
 use super::checksum::StoredRowsChecksum;
 use super::engine::{RawBatch, catch_panic};
 use super::instance::EngineInstance;
-use super::{Error, rows};
-use crate::storage::state::row_cipher::RowCipher;
+use crate::storage::keyspaces::next_key;
+use parking_lot::{Mutex, MutexGuard};
 use plantao_node_types::schema::RowSchema;
-use plantao_node_types::view::{Order, Row};
-use plantao_node_types::{View, ViewFault};
+use plantao_node_types::view::Order;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 /// Bytes checked in one step. A write may wait for one step, which takes about a millisecond on an SSD.
 const STEP_BYTES: usize = 256 * 1024;
@@ -48,25 +48,18 @@ pub(crate) struct HistoryCheck {
 impl HistoryCheck {
     /// Returns a check that has nothing left to do until [`Self::begin`] is called.
     pub(super) fn new(schema: &'static RowSchema) -> Self {
-        Self {
-            schema,
-            is_pending: AtomicBool::new(false),
-            recent_from: OnceLock::new(),
-            queue: Mutex::default(),
-            unchecked: Mutex::default(),
-        }
+        let is_pending = AtomicBool::new(false);
+        Self { schema, is_pending, recent_from: OnceLock::new(), queue: Mutex::default(), unchecked: Mutex::default() }
     }
 
     /// Starts the check. Call this before anything reads or writes the rows. All rows outside the history must be verified.
-    pub(crate) fn begin(&self, instance: &Arc<EngineInstance>, cipher: &dyn RowCipher) -> Result<(), Error> {
-        let recent = (self.schema.gapless_audit_start)(&EngineView { instance, cipher })
+    pub(crate) fn begin(&self, instance: &Arc<EngineInstance>) -> Result<(), Error> {
+        let recent = (self.schema.gapless_audit_start)(&instance.rows())
             .map_err(|_| Error::Damaged { prefix: self.schema.audit_trail_kind })?;
         self.recent_from.get_or_init(|| recent);
-        *self.lock() = Some(UncheckedHistory {
-            instance: Arc::clone(instance),
-            from: vec![self.schema.history_kinds[0]],
-            checksum: *instance.checksum(),
-        });
+        let from = vec![self.schema.history_kinds[0]];
+        let checksum = *instance.checksum.lock();
+        *self.lock() = Some(UncheckedHistory { instance: Arc::clone(instance), from, checksum });
         self.is_pending.store(true, Ordering::Release);
         Ok(())
     }
@@ -76,8 +69,8 @@ impl HistoryCheck {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<UncheckedHistory>> {
-        let _next = self.queue.lock().unwrap_or_else(PoisonError::into_inner);
-        self.unchecked.lock().unwrap_or_else(PoisonError::into_inner)
+        let _next = self.queue.lock();
+        self.unchecked.lock()
     }
 
     /// Blocks until all history is checked. After an error the check stays pending.
@@ -100,8 +93,7 @@ impl HistoryCheck {
                 is_ordered = key >= from.as_slice() && key[0] == kind;
                 if is_ordered {
                     checksum.remove_stored_row(key, stored);
-                    // The smallest key after `key`.
-                    *from = [key, &[0]].concat();
+                    *from = next_key(key);
                     bytes += key.len() + stored.len();
                 }
                 is_ordered && bytes < STEP_BYTES
@@ -128,7 +120,7 @@ impl HistoryCheck {
                 stored.iter().for_each(|stored| checksum.add_stored_row(key, stored));
             }
         }
-        catch_panic("write", || instance.engine().write(batch))
+        instance.write(batch)
     }
 
     /// Whether the engine may have lost a row with `from <= key < to` unnoticed.
@@ -138,21 +130,5 @@ impl HistoryCheck {
             [kind].as_slice() < to && recent.map_or(from < [kind + 1].as_slice(), |recent| from < recent.as_slice())
         };
         self.is_pending() && self.schema.history_kinds.iter().copied().any(overlaps)
-    }
-}
-
-struct EngineView<'a> {
-    instance: &'a EngineInstance,
-    cipher: &'a dyn RowCipher,
-}
-
-impl View for EngineView<'_> {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        rows::get_row(self.instance.engine(), self.cipher, key).map_err(rows::to_view_fault)
-    }
-
-    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        rows::read_range(self.instance.engine(), self.cipher, (from, to), order, limit, usize::MAX)
-            .map_err(rows::to_view_fault)
     }
 }

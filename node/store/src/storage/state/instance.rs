@@ -3,20 +3,23 @@
 //! A restore or the installation of a snapshot reads, encrypts and stores the rows on three threads. fjall gets finished tables,
 //! which spares its journal and its memtables. A rewrite in the background uses one thread, so that requests keep the others.
 
+use super::backends::fjall_engine::FjallEngine;
+use super::backends::layered_engine::LayeredEngine;
 use super::checksum::StoredRowsChecksum;
-use super::engine::{Engine, EngineError, RawBatch, RawRowView, catch_panic};
-use super::{EngineKind, Error, ROW_BYTES_MAX, RowSource, StateMeta, digest, meta, rows};
-use crate::storage::fs::{FsError, create_dir_durably, sync_dir};
+use super::engine::{Engine, EngineError, RawBatch, catch_panic};
+use super::rows::RowReader;
+use super::{EngineKind, Error, ROW_BYTES_MAX, RowSource, StateMeta, StateOptions, digest, meta, rows};
+use crate::storage::fs::{FsError, create_dir_durably, io_error, sync_dir};
 use crate::storage::keyspaces::{self, is_rules_row_key};
 use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::threads::Parallelism;
-use plantao_node_types::schema::RowSchema;
+use parking_lot::Mutex;
 use plantao_node_types::view::Row;
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -30,90 +33,116 @@ pub type EngineOpener = Arc<dyn Fn(EngineKind, &Path) -> Result<Box<dyn Engine>,
 
 /// Returns the opener of the real engines.
 pub fn default_engine_opener() -> EngineOpener {
-    Arc::new(|kind, dir| {
-        Ok(match kind {
-            EngineKind::Fjall => {
-                Box::new(crate::storage::state::backends::fjall_engine::FjallEngine::open(dir)?) as Box<dyn Engine>
-            }
-            EngineKind::Sled => Box::new(crate::storage::state::backends::layered_engine::LayeredEngine::open(dir)?),
-        })
+    Arc::new(|kind, dir| match kind {
+        EngineKind::Fjall => Ok(Box::new(FjallEngine::open(dir)?)),
+        EngineKind::Sled => Ok(Box::new(LayeredEngine::open(dir)?)),
     })
 }
 
 /// An open engine and its directory. Once the instance is retired, its last user removes the directory.
 pub(crate) struct EngineInstance {
     engine: Option<Box<dyn Engine>>,
-    dir: PathBuf,
+    pub(crate) dir: PathBuf,
+    cipher: Arc<dyn RowCipher>,
     /// The checksum of the engine's rows. In a directory that existed at the start, it is valid only after verification.
-    checksum: Mutex<StoredRowsChecksum>,
+    pub(crate) checksum: Mutex<StoredRowsChecksum>,
     is_retired: AtomicBool,
 }
 
 impl EngineInstance {
-    pub(crate) fn open(
-        open_engine: &EngineOpener,
-        kind: EngineKind,
-        dir: PathBuf,
-        cipher: &dyn RowCipher,
-        schema: &'static RowSchema,
-    ) -> Result<Self, Error> {
+    pub(crate) fn open(engines: &EngineOpener, options: &StateOptions, dir: PathBuf) -> Result<Self, Error> {
         let started = Instant::now();
         let engine = loop {
-            match catch_panic("open", || open_engine(kind, &dir)) {
+            match catch_panic("open", || engines(options.engine, &dir)) {
                 Err(Error::Busy) if started.elapsed() < BUSY_WAIT_MAX => thread::sleep(BUSY_STEP),
                 result => break result?,
             }
         };
-        Ok(Self {
-            engine: Some(engine),
-            dir,
-            checksum: Mutex::new(StoredRowsChecksum::new(cipher, schema)),
-            is_retired: AtomicBool::new(false),
-        })
+        let cipher = Arc::clone(&options.cipher);
+        let checksum = Mutex::new(StoredRowsChecksum::new(&*cipher, options.schema));
+        Ok(Self { engine: Some(engine), dir, cipher, checksum, is_retired: AtomicBool::new(false) })
     }
 
-    /// Opens an empty engine in `dir`, after removing what that directory held.
-    pub(crate) fn create(
-        open_engine: &EngineOpener,
-        kind: EngineKind,
-        dir: PathBuf,
-        cipher: &dyn RowCipher,
-        schema: &'static RowSchema,
-    ) -> Result<Self, Error> {
+    /// Opens an empty engine in the directory of `generation`, after removing what that directory held.
+    pub(crate) fn create(engines: &EngineOpener, options: &StateOptions, generation: u64) -> Result<Self, Error> {
+        let dir = generation_dir(&options.dir, generation);
         if dir.exists() {
-            fs::remove_dir_all(&dir).map_err(|source| FsError::Io {
-                operation: "remove",
-                path: dir.clone(),
-                source,
-            })?;
+            fs::remove_dir_all(&dir).map_err(io_error("remove", &dir))?;
         }
         create_dir_durably(&dir)?;
-        Self::open(open_engine, kind, dir, cipher, schema)
+        Self::open(engines, options, dir)
     }
 
     /// Fills a newly created engine from `source`, and syncs it. The directory is removed after an error, and if the rows do not
-    /// match the count and digest in `state`.
-    pub(crate) fn fill_from_rows(
+    /// match the count and digest in `meta`.
+    pub(crate) fn fill(
         self,
-        cipher: &dyn RowCipher,
         meta: &StateMeta,
         source: &mut dyn RowSource,
         threads: Parallelism,
     ) -> Result<Self, Error> {
-        fill_engine(&self, cipher, meta, source, threads).inspect_err(|_| self.mark_for_removal())?;
+        self.load_rows(meta, source, threads).inspect_err(|_| self.mark_for_removal())?;
         Ok(self)
+    }
+
+    /// Runs a pipeline of three steps: read and count the rows, encrypt them, and load them into the engine.
+    fn load_rows(&self, meta: &StateMeta, source: &mut dyn RowSource, threads: Parallelism) -> Result<(), Error> {
+        let mut checksum = *self.checksum.lock();
+        let mut tally = RowCountAndDigest::default();
+        let mut read_result = Ok(());
+        let parts = std::iter::from_fn(|| {
+            let rows = source.next_rows().and_then(|rows| tally.add_rows(&rows).map(|()| rows));
+            rows.map_err(|error| read_result = Err(error)).ok().filter(|rows| !rows.is_empty())
+        });
+        let encrypt_part = |part: Vec<Row>| {
+            let mut batch = RawBatch::with_capacity(part.len());
+            part.iter().for_each(|(key, value)| rows::put_row(&mut batch, &*self.cipher, key, Some(value), None));
+            checksum.add_batch(&batch);
+            batch
+        };
+        let load =
+            |batches: &mut dyn Iterator<Item = RawBatch>| catch_panic("write", || self.engine().bulk_load(batches));
+        threads.run_pipeline(parts, |parts| threads.run_pipeline(parts.map(encrypt_part), load))?;
+        read_result?;
+        if !tally.matches(meta) {
+            return Err(Error::SnapshotMismatch);
+        }
+        *self.checksum.lock() = checksum;
+        self.write_meta_and_sync(meta)?;
+        Ok(sync_dir(&self.dir)?)
+    }
+
+    /// Writes the checksum, meta and membership rows, and syncs the engine.
+    pub(crate) fn write_meta_and_sync(&self, meta: &StateMeta) -> Result<(), Error> {
+        let mut batch = RawBatch::new();
+        let with_membership = true;
+        add_meta_rows(&mut batch, &*self.cipher, meta, &self.checksum.lock(), with_membership);
+        self.write(batch)?;
+        self.sync()
+    }
+
+    /// Reads the meta rows back.
+    pub(crate) fn read_meta(&self) -> Result<StateMeta, Error> {
+        let damaged = || Error::Damaged { prefix: keyspaces::META_PREFIX };
+        let row =
+            |key| self.cipher.decrypt(key, &self.rows().get_stored(key)?.ok_or_else(damaged)?).map_err(|_| damaged());
+        meta::decode_meta(&row(keyspaces::META_KEY)?, &row(keyspaces::MEMBERSHIP_KEY)?).ok_or_else(damaged)
+    }
+
+    pub(crate) fn write(&self, batch: RawBatch) -> Result<(), Error> {
+        catch_panic("write", || self.engine().write(batch))
+    }
+
+    pub(crate) fn sync(&self) -> Result<(), Error> {
+        catch_panic("sync", || self.engine().sync())
+    }
+
+    pub(crate) fn rows(&self) -> RowReader<'_> {
+        RowReader { raw: self.engine(), cipher: &*self.cipher }
     }
 
     pub(crate) fn engine(&self) -> &dyn Engine {
         self.engine.as_deref().expect("taken in drop only")
-    }
-
-    pub(crate) fn dir(&self) -> &Path {
-        &self.dir
-    }
-
-    pub(crate) fn checksum(&self) -> MutexGuard<'_, StoredRowsChecksum> {
-        self.checksum.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Marks the directory for removal when its last reader drops the instance.
@@ -143,7 +172,7 @@ pub(crate) const SET_ASIDE_PREFIX: &str = "bad-";
 
 /// Removes all set-aside directories.
 pub(crate) fn remove_set_aside_directories(dir: &Path) -> Result<(), FsError> {
-    let to_error = |source| FsError::Io { operation: "remove", path: dir.to_owned(), source };
+    let to_error = &io_error("remove", dir);
     for entry in fs::read_dir(dir).map_err(to_error)? {
         let entry = entry.map_err(to_error)?;
         if entry.file_name().to_string_lossy().starts_with(SET_ASIDE_PREFIX) {
@@ -170,19 +199,8 @@ pub(crate) fn add_meta_rows(
     }
 }
 
-/// Reads the meta rows back.
-pub(crate) fn read_meta(raw: &dyn RawRowView, cipher: &dyn RowCipher) -> Result<StateMeta, Error> {
-    let row = |key: &[u8]| {
-        let ciphertext =
-            catch_panic("read", || raw.get(key))?.ok_or(Error::Damaged { prefix: keyspaces::META_PREFIX })?;
-        cipher.decrypt(key, &ciphertext).map_err(|_| Error::Damaged { prefix: keyspaces::META_PREFIX })
-    };
-    meta::decode_meta(&row(keyspaces::META_KEY)?, &row(keyspaces::MEMBERSHIP_KEY)?)
-        .ok_or(Error::Damaged { prefix: keyspaces::META_PREFIX })
-}
-
 /// Refuses a key outside the domain's range or an overlong value. No batch or snapshot may contain either.
-pub(crate) fn check_row_limits(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
+pub(super) fn check_row_limits(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
     if !is_rules_row_key(key) {
         return Err(Error::Key { first: key.first().copied().unwrap_or_default(), length: key.len() });
     }
@@ -192,53 +210,21 @@ pub(crate) fn check_row_limits(key: &[u8], value: Option<&[u8]>) -> Result<(), E
     }
 }
 
-/// Runs a pipeline of three steps: read and count the rows, encrypt them, and load them into the engine.
-fn fill_engine(
-    instance: &EngineInstance,
-    cipher: &dyn RowCipher,
-    meta: &StateMeta,
-    source: &mut dyn RowSource,
-    threads: Parallelism,
-) -> Result<(), Error> {
-    let engine = instance.engine();
-    let mut checksum = *instance.checksum();
-    let mut tally = RowCountAndDigest::default();
-    let mut read_result = Ok(());
-    let parts = std::iter::from_fn(|| {
-        let rows = source.next_rows().and_then(|rows| tally.add_rows(&rows).map(|()| rows));
-        rows.map_err(|error| read_result = Err(error)).ok().filter(|rows| !rows.is_empty())
-    });
-    let encrypt_part = |part: Vec<Row>| {
-        let mut batch = RawBatch::with_capacity(part.len());
-        part.iter().for_each(|(key, value)| rows::put_row(&mut batch, cipher, key, Some(value), None));
-        checksum.add_batch(&batch);
-        batch
-    };
-    let load = |batches: &mut dyn Iterator<Item = RawBatch>| catch_panic("write", || engine.bulk_load(batches));
-    threads.run_pipeline(parts, |parts| threads.run_pipeline(parts.map(encrypt_part), load))?;
-    read_result?;
-    if tally.rows != meta.rows || tally.content != meta.content {
-        return Err(Error::SnapshotMismatch);
-    }
-    let mut batch = RawBatch::new();
-    let with_membership = true;
-    add_meta_rows(&mut batch, cipher, meta, &checksum, with_membership);
-    *instance.checksum() = checksum;
-    catch_panic("write", || engine.write(batch))?;
-    catch_panic("sync", || engine.sync())?;
-    Ok(sync_dir(&instance.dir)?)
-}
-
 /// The count, digest and last key of the rows that a source has supplied so far.
-#[derive(Default)]
-struct RowCountAndDigest {
-    rows: u64,
+#[derive(Clone, Default)]
+pub(crate) struct RowCountAndDigest {
+    pub(crate) rows: u64,
     content: [u8; 32],
     last_key: Vec<u8>,
 }
 
 impl RowCountAndDigest {
-    fn add_rows(&mut self, rows: &[Row]) -> Result<(), Error> {
+    pub(crate) fn matches(&self, meta: &StateMeta) -> bool {
+        self.rows == meta.rows && self.content == meta.content
+    }
+
+    /// Refuses rows that are out of order or beyond the limits.
+    pub(crate) fn add_rows(&mut self, rows: &[Row]) -> Result<(), Error> {
         for (key, value) in rows {
             check_row_limits(key, Some(value))?;
             if self.last_key >= *key {
@@ -249,14 +235,5 @@ impl RowCountAndDigest {
             digest::add_row(&mut self.content, key, value);
         }
         Ok(())
-    }
-}
-
-/// An empty row source.
-pub(crate) struct NoRows;
-
-impl RowSource for NoRows {
-    fn next_rows(&mut self) -> Result<Vec<Row>, Error> {
-        Ok(Vec::new())
     }
 }

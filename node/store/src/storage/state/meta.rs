@@ -20,9 +20,7 @@ pub(crate) fn encode_meta(meta: &StateMeta) -> Vec<u8> {
     bytes.push(VERSION);
     let applied = meta.applied.unwrap_or_default();
     bytes.push(u8::from(meta.applied.is_some()));
-    for number in [applied.term, applied.node, applied.index] {
-        bytes.extend_from_slice(&number.to_be_bytes());
-    }
+    bytes.extend([applied.term, applied.node, applied.index].map(u64::to_be_bytes).as_flattened());
     bytes.extend_from_slice(&meta.chain);
     bytes.extend_from_slice(&meta.rows.to_be_bytes());
     bytes.extend_from_slice(&meta.content);
@@ -35,21 +33,14 @@ pub(crate) fn encode_meta(meta: &StateMeta) -> Vec<u8> {
 
 /// Decodes the output of [`encode_meta`], together with the separately stored membership. Returns `None` if either is damaged.
 pub(crate) fn decode_meta(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
-    let mut reader = FieldReader { rest: bytes };
-    if reader.take_array::<1>()? != [VERSION] {
-        return None;
-    }
-    let has_applied = match reader.take_array::<1>()? {
-        [0] => false,
-        [1] => true,
+    let mut reader = FieldReader { rest: bytes.strip_prefix(&[VERSION])? };
+    let applied = match (reader.take_array()?, reader.take_entry_id()?) {
+        ([0], entry) if entry == EntryId::default() => None,
+        ([1], entry) => Some(entry),
         _ => return None,
     };
-    let entry = EntryId { term: reader.take_u64()?, node: reader.take_u64()?, index: reader.take_u64()? };
-    if !has_applied && entry != EntryId::default() {
-        return None;
-    }
     let meta = StateMeta {
-        applied: has_applied.then_some(entry),
+        applied,
         chain: reader.take_array()?,
         rows: reader.take_u64()?,
         content: reader.take_array()?,
@@ -70,6 +61,16 @@ pub fn reencode_meta(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
     Some(encode_meta(&decode_meta(bytes, membership)?))
 }
 
+/// Appends `key length u16 BE | value length u32 BE | key | value`, the form of a row in a snapshot part and in a bundle.
+pub(crate) fn append_row(bytes: &mut Vec<u8>, key: &[u8], value: &[u8]) {
+    let key_length = u16::try_from(key.len()).expect("keys are at most KEY_BYTES_MAX long and a part's number");
+    let value_length = u32::try_from(value.len()).expect("values are at most ROW_BYTES_MAX long");
+    bytes.extend_from_slice(&key_length.to_be_bytes());
+    bytes.extend_from_slice(&value_length.to_be_bytes());
+    bytes.extend_from_slice(key);
+    bytes.extend_from_slice(value);
+}
+
 /// Reads fields from the front of a byte slice.
 pub(crate) struct FieldReader<'a> {
     pub(crate) rest: &'a [u8],
@@ -77,19 +78,26 @@ pub(crate) struct FieldReader<'a> {
 
 impl<'a> FieldReader<'a> {
     pub(crate) fn take_array<const N: usize>(&mut self) -> Option<[u8; N]> {
-        let (field, rest) = self.rest.split_first_chunk::<N>()?;
-        self.rest = rest;
-        Some(*field)
+        self.take_slice(N)?.try_into().ok()
     }
 
     pub(crate) fn take_u64(&mut self) -> Option<u64> {
         Some(u64::from_be_bytes(self.take_array()?))
     }
 
+    pub(crate) fn take_entry_id(&mut self) -> Option<EntryId> {
+        Some(EntryId { term: self.take_u64()?, node: self.take_u64()?, index: self.take_u64()? })
+    }
+
     pub(crate) fn take_slice(&mut self, length: usize) -> Option<&'a [u8]> {
-        let (field, rest) = self.rest.split_at_checked(length)?;
-        self.rest = rest;
-        Some(field)
+        self.rest.split_off(..length)
+    }
+
+    /// Reads a key and its value, as [`append_row`] wrote them.
+    pub(crate) fn take_row(&mut self) -> Option<(&'a [u8], &'a [u8])> {
+        let key_length = usize::from(u16::from_be_bytes(self.take_array()?));
+        let value_length = u32::from_be_bytes(self.take_array()?) as usize;
+        Some((self.take_slice(key_length)?, self.take_slice(value_length)?))
     }
 }
 

@@ -13,9 +13,12 @@ pub mod row_cipher;
 pub mod throttled_scan;
 
 use super::fs::FsError;
+use checkpoint::StateOwner;
 use plantao_node_types::schema::RowSchema;
 use plantao_node_types::view::Row;
 use plantao_node_types::{Changes, View};
+use row_cipher::RowCipher;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 mod checksum;
@@ -35,6 +38,7 @@ mod verification;
 mod window_cache;
 mod write_buffer;
 
+pub use super::wal::EntryId;
 pub use instance::{EngineOpener, default_engine_opener};
 pub use verification::{NotVerified, RowsVerification, VerificationProgress};
 
@@ -48,19 +52,25 @@ pub enum EngineKind {
     Sled,
 }
 
+/// How to open the state.
+#[derive(Clone)]
+pub struct StateOptions {
+    /// The directory `state/`.
+    pub dir: PathBuf,
+    /// The cluster, node and incarnation that the state must belong to.
+    pub owner: StateOwner,
+    /// The configured engine. A directory of the other engine is converted.
+    pub engine: EngineKind,
+    /// Encrypts rows with the node's storage key.
+    pub cipher: Arc<dyn RowCipher>,
+    /// Describes the state machine's rows.
+    pub schema: &'static RowSchema,
+}
+
 /// The longest value of one row, in bytes. A log entry is at most 64 KiB, so the rules stay far below this limit.
 pub const ROW_BYTES_MAX: usize = 256 * 1024;
 /// Longest encoded membership, in bytes.
 pub const MEMBERSHIP_BYTES_MAX: usize = 64 * 1024;
-
-/// Identifies a log entry by its term, leader and index. Ordered as Raft orders entries.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
-pub struct EntryId {
-    pub term: u64,
-    /// Id of the node that led that term.
-    pub node: u64,
-    pub index: u64,
-}
 
 /// The log position and the digests of the rows. It is written atomically with every batch.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -122,7 +132,6 @@ pub enum Error {
     Engine {
         /// The failed operation, such as `read`, `write` or `sync`.
         operation: &'static str,
-        #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
     },
     /// Another process has the engine's directory open. Nothing was touched.
@@ -182,14 +191,10 @@ pub trait StateStore: View + Send + Sync {
 
     /// Whether the rows are verified. Until they are, everything but [`StateStore::meta`] and [`StateStore::last_checkpoint`] is
     /// refused.
-    fn verification(&self) -> RowsVerification {
-        RowsVerification::verified()
-    }
+    fn verification(&self) -> RowsVerification;
 
     /// Verifies the history rows that the start skipped. Any call that depends on complete history does so too.
-    fn check_history(&self) -> Result<(), Error> {
-        Ok(())
-    }
+    fn check_history(&self) -> Result<(), Error>;
 
     fn row_count(&self) -> u64 {
         self.meta().rows
@@ -218,7 +223,7 @@ pub trait StateStore: View + Send + Sync {
     ///
     /// # Errors
     /// [`Error::FreezeOverflow`] if too many rows change meanwhile, or `should_continue` returns false. The rows are then unchanged.
-    fn rewrite_to_new_directory(&self, should_continue: &dyn Fn() -> bool) -> Result<std::path::PathBuf, Error>;
+    fn rewrite_to_new_directory(&self, should_continue: &dyn Fn() -> bool) -> Result<PathBuf, Error>;
 
     /// Whether so many rows have changed that the engine needs a [`StateStore::rewrite_to_new_directory`]. It reads file sizes from the disk.
     fn needs_rewrite(&self) -> bool;
@@ -252,6 +257,12 @@ pub trait RowSource {
     fn next_rows(&mut self) -> Result<Vec<Row>, Error>;
 }
 
+impl<F: FnMut() -> Result<Vec<Row>, Error>> RowSource for F {
+    fn next_rows(&mut self) -> Result<Vec<Row>, Error> {
+        self()
+    }
+}
+
 /// The content digest: the sum, over all rows, of BLAKE3 of `key length u32 LE | key | value`, as four u64 lanes (little endian,
 /// wrapping). A sum has no order, so a batch updates it from its changed rows alone, and two engines with the same rows agree
 /// whatever their layout. The digest detects lost and corrupt rows. It is no defence against forgery, which the authenticated
@@ -260,29 +271,16 @@ pub mod digest {
     /// The digest of no rows.
     pub const EMPTY: [u8; 32] = [0; 32];
 
-    fn to_u64_words(bytes: &[u8; 32]) -> [u64; 4] {
-        let mut lanes = [0_u64; 4];
-        for (lane, chunk) in lanes.iter_mut().zip(bytes.as_chunks().0) {
-            *lane = u64::from_le_bytes(*chunk);
-        }
-        lanes
-    }
-
     fn combine_digests(sum: &mut [u8; 32], row: &[u8; 32], operation: fn(u64, u64) -> u64) {
-        let (left, right) = (to_u64_words(sum), to_u64_words(row));
-        for ((chunk, left), right) in sum.as_chunks_mut().0.iter_mut().zip(left).zip(right) {
-            *chunk = operation(left, right).to_le_bytes();
+        for (lane, term) in sum.as_chunks_mut().0.iter_mut().zip(row.as_chunks().0) {
+            *lane = operation(u64::from_le_bytes(*lane), u64::from_le_bytes(*term)).to_le_bytes();
         }
     }
 
     /// The digest of one row.
     pub fn row_digest(key: &[u8], value: &[u8]) -> [u8; 32] {
         let length = u32::try_from(key.len()).expect("domain keys are at most KEY_BYTES_MAX long");
-        let mut hasher = blake3::Hasher::new();
-        hasher.update(&length.to_le_bytes());
-        hasher.update(key);
-        hasher.update(value);
-        *hasher.finalize().as_bytes()
+        blake3::Hasher::new().update(&length.to_le_bytes()).update(key).update(value).finalize().into()
     }
 
     /// Adds a row.

@@ -49,15 +49,9 @@ pub(super) enum MemoryLookup {
 
 impl RowCache {
     pub(crate) fn new() -> Self {
-        Self {
-            rows: Cache::with(
-                EXPECTED_ROWS,
-                memory::scale_to_memory_limit(CACHE_BYTES),
-                ByteWeighter,
-                RandomState::default(),
-                DefaultLifecycle::default(),
-            ),
-        }
+        let bytes = memory::scale_to_memory_limit(CACHE_BYTES);
+        let rows = Cache::with(EXPECTED_ROWS, bytes, ByteWeighter, RandomState::default(), DefaultLifecycle::default());
+        Self { rows }
     }
 
     pub(super) fn get(&self, key: &[u8]) -> MemoryLookup {

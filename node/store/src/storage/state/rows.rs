@@ -9,12 +9,12 @@
 //! The digest in the head row prevents a part from an older version of the row from being accepted.
 
 use super::engine::{RawBatch, RawRowView, catch_panic};
-use super::meta::FieldReader;
 use super::{Error, ROW_BYTES_MAX};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, part_key};
 use crate::storage::state::row_cipher::RowCipher;
-use plantao_node_types::ViewFault;
 use plantao_node_types::view::{Order, Row};
+use plantao_node_types::{View, ViewFault};
+use std::ops::Range;
 
 /// The plaintext size of one part. With up to 256 bytes of encryption overhead, a stored value stays within 4 KiB, the size that
 /// both engines were measured with.
@@ -22,10 +22,6 @@ pub(crate) const PART_BYTES: usize = 3840;
 
 const WHOLE_ROW: u8 = 0;
 const SPLIT_ROW: u8 = 1;
-
-fn damaged_row_error(key: &[u8]) -> Error {
-    Error::Damaged { prefix: key.first().copied().unwrap_or_default() }
-}
 
 /// How many part rows a value of this length has.
 fn part_count(length: usize) -> u16 {
@@ -54,17 +50,11 @@ pub(crate) fn put_row(
         None => batch.push((key.to_vec(), None)),
         Some([]) => batch.push((key.to_vec(), Some(Vec::new()))),
         Some(value) if parts == 0 => {
-            let mut plaintext = Vec::with_capacity(value.len() + 1);
-            plaintext.extend_from_slice(value);
-            plaintext.push(WHOLE_ROW);
-            batch.push((key.to_vec(), Some(cipher.encrypt(key, &plaintext))));
+            batch.push((key.to_vec(), Some(cipher.encrypt(key, &[value, &[WHOLE_ROW]].concat()))));
         }
         Some(value) => {
             let length = u32::try_from(value.len()).expect("checked against ROW_BYTES_MAX before");
-            let mut head = Vec::with_capacity(37);
-            head.extend_from_slice(&length.to_be_bytes());
-            head.extend_from_slice(blake3::hash(value).as_bytes());
-            head.push(SPLIT_ROW);
+            let head = [&length.to_be_bytes()[..], blake3::hash(value).as_bytes(), &[SPLIT_ROW]].concat();
             batch.push((key.to_vec(), Some(cipher.encrypt(key, &head))));
             for (number, bytes) in (0_u16..).zip(value.chunks(PART_BYTES)) {
                 let part = part_key(key, number);
@@ -78,82 +68,91 @@ pub(crate) fn put_row(
     }
 }
 
-/// Decrypts the stored bytes of one row, and reads its parts if it has any.
-pub(crate) fn decrypt_row(
-    raw: &dyn RawRowView,
-    cipher: &dyn RowCipher,
-    key: &[u8],
-    stored: &[u8],
-) -> Result<Vec<u8>, Error> {
-    if stored.is_empty() {
-        return Ok(Vec::new());
+/// Reads and decrypts the domain rows of an engine.
+#[derive(Clone, Copy)]
+pub(crate) struct RowReader<'a> {
+    pub(crate) raw: &'a dyn RawRowView,
+    pub(crate) cipher: &'a dyn RowCipher,
+}
+
+impl RowReader<'_> {
+    /// Reads the stored bytes of one key.
+    pub(crate) fn get_stored(self, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+        catch_panic("read", || self.raw.get(key))
     }
-    let mut plaintext = cipher.decrypt(key, stored).map_err(|_| damaged_row_error(key))?;
-    match plaintext.pop() {
-        Some(WHOLE_ROW) => return Ok(plaintext),
-        Some(SPLIT_ROW) => {}
-        _ => return Err(damaged_row_error(key)),
+
+    /// Decrypts the stored bytes of one row, and reads its parts if it has any.
+    pub(crate) fn decrypt_row(self, key: &[u8], stored: &[u8]) -> Result<Vec<u8>, Error> {
+        if stored.is_empty() {
+            return Ok(Vec::new());
+        }
+        let damaged = || Error::Damaged { prefix: key.first().copied().unwrap_or_default() };
+        let mut plaintext = self.cipher.decrypt(key, stored).map_err(|_| damaged())?;
+        match plaintext.pop() {
+            Some(WHOLE_ROW) => return Ok(plaintext),
+            Some(SPLIT_ROW) => {}
+            _ => return Err(damaged()),
+        }
+        let (length, digest) = plaintext.split_first_chunk().ok_or_else(damaged)?;
+        let length = u32::from_be_bytes(*length) as usize;
+        if digest.len() != blake3::OUT_LEN || length > ROW_BYTES_MAX {
+            return Err(damaged());
+        }
+        let mut value = Vec::with_capacity(length);
+        for number in 0..part_count(length) {
+            let part = part_key(key, number);
+            let ciphertext = self.get_stored(&part)?.ok_or_else(damaged)?;
+            value.extend_from_slice(&self.cipher.decrypt(&part, &ciphertext).map_err(|_| damaged())?);
+        }
+        if value.len() == length && blake3::hash(&value).as_bytes() == digest { Ok(value) } else { Err(damaged()) }
     }
-    let mut head = FieldReader { rest: &plaintext };
-    let (Some(length), Some(digest), true) = (head.take_array(), head.take_array::<32>(), head.rest.is_empty()) else {
-        return Err(damaged_row_error(key));
-    };
-    let length = u32::from_be_bytes(length) as usize;
-    if length > ROW_BYTES_MAX {
-        return Err(damaged_row_error(key));
+
+    /// Reads and decrypts one domain row.
+    pub(crate) fn get_row(self, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+        self.get_stored(key)?.map(|stored| self.decrypt_row(key, &stored)).transpose()
     }
-    let mut value = Vec::with_capacity(length);
-    for number in 0..part_count(length) {
-        let part = part_key(key, number);
-        let ciphertext = catch_panic("read", || raw.get(&part))?.ok_or_else(|| damaged_row_error(key))?;
-        value.extend_from_slice(&cipher.decrypt(&part, &ciphertext).map_err(|_| damaged_row_error(key))?);
-    }
-    if value.len() != length || *blake3::hash(&value).as_bytes() != digest {
-        Err(damaged_row_error(key))
-    } else {
-        Ok(value)
+
+    /// Reads and decrypts the domain rows of a range, up to `limit` rows or `bytes_max` of keys and values.
+    pub(crate) fn read_range(
+        self,
+        keys: Range<&[u8]>,
+        order: Order,
+        limit: usize,
+        bytes_max: usize,
+    ) -> Result<Vec<Row>, Error> {
+        let from = keys.start.max(DOMAIN_FROM);
+        let to = keys.end.min(DOMAIN_TO);
+        let mut rows = Vec::new();
+        if from >= to || limit == 0 {
+            return Ok(rows);
+        }
+        let mut bytes = 0_usize;
+        let mut fault = None;
+        catch_panic("read", || {
+            self.raw.range(from, to, order, &mut |key, stored| match self.decrypt_row(key, stored) {
+                Ok(value) => {
+                    bytes = bytes.saturating_add(key.len() + value.len());
+                    rows.push((key.to_vec(), value));
+                    rows.len() < limit && bytes < bytes_max
+                }
+                Err(error) => {
+                    fault = Some(error);
+                    false
+                }
+            })
+        })?;
+        fault.map_or(Ok(rows), Err)
     }
 }
 
-/// Reads and decrypts one domain row.
-pub(crate) fn get_row(raw: &dyn RawRowView, cipher: &dyn RowCipher, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-    match catch_panic("read", || raw.get(key))? {
-        None => Ok(None),
-        Some(stored) => decrypt_row(raw, cipher, key, &stored).map(Some),
+impl View for RowReader<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        self.get_row(key).map_err(to_view_fault)
     }
-}
 
-/// Reads and decrypts the domain rows of a range, up to `limit` rows or `bytes_max` of keys and values.
-pub(crate) fn read_range(
-    raw: &dyn RawRowView,
-    cipher: &dyn RowCipher,
-    (from, to): (&[u8], &[u8]),
-    order: Order,
-    limit: usize,
-    bytes_max: usize,
-) -> Result<Vec<Row>, Error> {
-    let from = from.max(DOMAIN_FROM);
-    let to = to.min(DOMAIN_TO);
-    let mut rows = Vec::new();
-    if from >= to || limit == 0 {
-        return Ok(rows);
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        self.read_range(from..to, order, limit, usize::MAX).map_err(to_view_fault)
     }
-    let mut bytes = 0_usize;
-    let mut fault = None;
-    catch_panic("read", || {
-        raw.range(from, to, order, &mut |key, stored| match decrypt_row(raw, cipher, key, stored) {
-            Ok(value) => {
-                bytes = bytes.saturating_add(key.len() + value.len());
-                rows.push((key.to_vec(), value));
-                rows.len() < limit && bytes < bytes_max
-            }
-            Err(error) => {
-                fault = Some(error);
-                false
-            }
-        })
-    })?;
-    fault.map_or(Ok(rows), Err)
 }
 
 /// Converts a store error into the domain's error type.

@@ -6,10 +6,10 @@
 //! ```
 
 use super::checksum::StoredRowsChecksum;
-use super::engine::{Engine, catch_panic};
-use super::{Error, RowsVerification, StateMeta, digest, rows};
+use super::engine::catch_panic;
+use super::rows::RowReader;
+use super::{Error, RowsVerification, StateMeta, digest};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART_PREFIX};
-use crate::storage::state::row_cipher::RowCipher;
 use plantao_net::system::work::is_blocking_work_inline;
 use plantao_node_types::schema::RowSchema;
 use plantao_node_types::view::Order;
@@ -29,44 +29,6 @@ pub(crate) struct ScanResult {
     pub(crate) checksum: StoredRowsChecksum,
 }
 
-/// Reads every stored byte. The caller compares count and content digest with `meta`.
-pub(crate) fn scan_rows(
-    engine: &dyn Engine,
-    cipher: &dyn RowCipher,
-    schema: &'static RowSchema,
-    meta: &StateMeta,
-    verification: &RowsVerification,
-) -> Result<ScanResult, Error> {
-    let scanner = |depth| RowScanner { engine, cipher, schema, verification, depth };
-    if let Some(stored_checksum) = StoredRowsChecksum::read_checksum_row(engine, cipher, schema, meta)? {
-        let totals = scanner(ScanDepth::StoredBytes).scan_rows()?;
-        if totals.checksum == stored_checksum && totals.rows == meta.rows {
-            return Ok(ScanResult { content: meta.content, ..totals });
-        }
-        verification.reset_progress();
-    }
-    scanner(ScanDepth::Values).scan_rows()
-}
-
-/// Reads all rows except the history. Returns the stored checksum if these rows match their part of it.
-pub(crate) fn scan_without_history(
-    engine: &dyn Engine,
-    cipher: &dyn RowCipher,
-    schema: &'static RowSchema,
-    meta: &StateMeta,
-    verification: &RowsVerification,
-) -> Result<Option<StoredRowsChecksum>, Error> {
-    let Some(stored_checksum) = StoredRowsChecksum::read_checksum_row(engine, cipher, schema, meta)? else {
-        return Ok(None);
-    };
-    let totals = RowScanner { engine, cipher, schema, verification, depth: ScanDepth::WithoutHistory }.scan_rows()?;
-    if totals.checksum == stored_checksum.without_history() {
-        return Ok(Some(stored_checksum));
-    }
-    verification.reset_progress();
-    Ok(None)
-}
-
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ScanDepth {
     /// Computes only the checksum of the rows outside the history.
@@ -77,28 +39,51 @@ enum ScanDepth {
     Values,
 }
 
-struct RowScanner<'a> {
-    engine: &'a dyn Engine,
-    cipher: &'a dyn RowCipher,
-    schema: &'static RowSchema,
-    verification: &'a RowsVerification,
-    depth: ScanDepth,
+/// Reads the rows of an engine, which should match `meta`, and reports the progress to `verification`.
+pub(crate) struct RowScanner<'a> {
+    pub(crate) engine: RowReader<'a>,
+    pub(crate) schema: &'static RowSchema,
+    pub(crate) meta: &'a StateMeta,
+    pub(crate) verification: &'a RowsVerification,
 }
 
 impl RowScanner<'_> {
+    /// Reads every stored byte. The caller compares count and content digest with `meta`.
+    pub(crate) fn scan_all(&self) -> Result<ScanResult, Error> {
+        if let Some(stored_checksum) = self.empty_checksum().read_checksum_row(self.engine, self.meta)? {
+            let totals = self.scan_rows(ScanDepth::StoredBytes)?;
+            if totals.checksum == stored_checksum && totals.rows == self.meta.rows {
+                return Ok(ScanResult { content: self.meta.content, ..totals });
+            }
+            self.verification.reset_progress();
+        }
+        self.scan_rows(ScanDepth::Values)
+    }
+
+    /// Reads all rows except the history. Returns the stored checksum if these rows match their part of it.
+    pub(crate) fn scan_without_history(&self) -> Result<Option<StoredRowsChecksum>, Error> {
+        if let Some(stored_checksum) = self.empty_checksum().read_checksum_row(self.engine, self.meta)? {
+            if self.scan_rows(ScanDepth::WithoutHistory)?.checksum == stored_checksum.without_history() {
+                return Ok(Some(stored_checksum));
+            }
+            self.verification.reset_progress();
+        }
+        Ok(None)
+    }
+
+    fn empty_checksum(&self) -> StoredRowsChecksum {
+        StoredRowsChecksum::new(self.engine.cipher, self.schema)
+    }
+
     /// Scans on several threads. Each thread takes one row kind at a time.
-    fn scan_rows(&self) -> Result<ScanResult, Error> {
+    fn scan_rows(&self, depth: ScanDepth) -> Result<ScanResult, Error> {
         let next = AtomicUsize::new(0);
-        let is_wanted = |kind: &u8| self.depth != ScanDepth::WithoutHistory || !self.schema.is_history(&[*kind]);
+        let is_wanted = |kind: &u8| depth != ScanDepth::WithoutHistory || !self.schema.is_history(&[*kind]);
         let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).chain([PART_PREFIX]).filter(is_wanted).collect();
         let work = || {
-            let mut totals = ScanResult {
-                rows: 0,
-                content: digest::EMPTY,
-                checksum: StoredRowsChecksum::new(self.cipher, self.schema),
-            };
+            let mut totals = ScanResult { rows: 0, content: digest::EMPTY, checksum: self.empty_checksum() };
             while let Some(kind) = kinds.get(next.fetch_add(1, Ordering::Relaxed)) {
-                if let Err(error) = self.scan_kind(*kind, &mut totals) {
+                if let Err(error) = self.scan_kind(*kind, depth, &mut totals) {
                     // Stop the other threads after their current kind.
                     next.store(kinds.len(), Ordering::Relaxed);
                     return Err(error);
@@ -120,16 +105,19 @@ impl RowScanner<'_> {
         })
     }
 
-    fn scan_kind(&self, kind: u8, totals: &mut ScanResult) -> Result<(), Error> {
+    fn scan_kind(&self, kind: u8, depth: ScanDepth, totals: &mut ScanResult) -> Result<(), Error> {
         let mut result = Ok(());
         let mut last = Vec::new();
         let mut reported = totals.rows;
         catch_panic("read", || {
-            self.engine.range(&[kind], &[kind + 1], Order::Ascending, &mut |key, stored| {
+            self.engine.raw.range(&[kind], &[kind + 1], Order::Ascending, &mut |key, stored| {
                 // A damaged engine has been seen to return a key twice, or keys out of order.
                 let follows = key > last.as_slice() && key.first() == Some(&kind);
-                result =
-                    if follows { self.scan_row(key, stored, totals) } else { Err(Error::Damaged { prefix: kind }) };
+                result = if follows {
+                    self.scan_row(key, stored, depth, totals)
+                } else {
+                    Err(Error::Damaged { prefix: kind })
+                };
                 key.clone_into(&mut last);
                 if totals.rows - reported == PROGRESS_REPORT_ROWS {
                     self.verification.add_rows_read(PROGRESS_REPORT_ROWS);
@@ -142,14 +130,14 @@ impl RowScanner<'_> {
         result
     }
 
-    fn scan_row(&self, key: &[u8], stored: &[u8], totals: &mut ScanResult) -> Result<(), Error> {
+    fn scan_row(&self, key: &[u8], stored: &[u8], depth: ScanDepth, totals: &mut ScanResult) -> Result<(), Error> {
         totals.checksum.add_stored_row(key, stored);
         if key.first() == Some(&PART_PREFIX) {
             return Ok(());
         }
         totals.rows += 1;
-        if self.depth == ScanDepth::Values {
-            digest::add_row(&mut totals.content, key, &rows::decrypt_row(self.engine, self.cipher, key, stored)?);
+        if depth == ScanDepth::Values {
+            digest::add_row(&mut totals.content, key, &self.engine.decrypt_row(key, stored)?);
         }
         Ok(())
     }

@@ -9,10 +9,9 @@
 //! Most new rows sort after all others of their kind and cost nothing. A patient's rows sort between others, and a busy cluster
 //! adds hundreds of thousands of them while a view of a million rows is read. So a new row costs only that digest.
 
-use super::engine::RawRowView;
-use super::{Error, rows};
-use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, TREE_RANGE_STARTS};
-use crate::storage::state::row_cipher::RowCipher;
+use super::Error;
+use super::rows::RowReader;
+use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, TREE_RANGE_STARTS, next_key};
 use plantao_node_types::view::{Order, Row};
 use std::collections::{BTreeMap, HashSet};
 
@@ -27,6 +26,7 @@ const STEP_BYTES: usize = 128 * 1024;
 type KeyDigest = [u8; 16];
 
 /// The position of a frozen view, and the old values of the changed rows that it has yet to read.
+#[derive(Default)]
 pub(super) struct UndoBuffer {
     /// The last key in each of the `TREE_RANGE_STARTS` when the view was frozen.
     range_ends: Vec<Option<Vec<u8>>>,
@@ -50,11 +50,6 @@ fn key_digest(key: &[u8]) -> KeyDigest {
     *digest.as_bytes().first_chunk().expect("a digest has 32 bytes")
 }
 
-/// Returns the smallest key greater than `key`.
-fn next_key(key: &[u8]) -> Vec<u8> {
-    [key, &[0]].concat()
-}
-
 /// Returns the start and end of each key range, limited to domain rows.
 fn key_range_bounds() -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
     let range_ends = TREE_RANGE_STARTS.iter().skip(1).map(|from| vec![*from]).chain([DOMAIN_TO.to_vec()]);
@@ -63,21 +58,13 @@ fn key_range_bounds() -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
 
 impl UndoBuffer {
     /// Starts a view of the engine's current rows.
-    pub(super) fn begin(raw: &dyn RawRowView, cipher: &dyn RowCipher, used_bytes_max: usize) -> Result<Self, Error> {
+    pub(super) fn begin(engine: RowReader<'_>, used_bytes_max: usize) -> Result<Self, Error> {
         let last = |(from, to): (Vec<u8>, Vec<u8>)| {
-            let row = rows::read_range(raw, cipher, (&from, &to), Order::Descending, 1, usize::MAX)?;
+            let row = engine.read_range(&from..&to, Order::Descending, 1, usize::MAX)?;
             Ok(row.into_iter().next().map(|(key, _)| key))
         };
         let range_ends = key_range_bounds().map(last).collect::<Result<_, Error>>()?;
-        Ok(Self {
-            range_ends,
-            read_up_to: Vec::new(),
-            old_values: BTreeMap::new(),
-            new_row_digests: HashSet::new(),
-            used_bytes: 0,
-            used_bytes_max,
-            has_overflowed: false,
-        })
+        Ok(Self { range_ends, used_bytes_max, ..Self::default() })
     }
 
     /// Saves the old value of a row that changes. Must be called before the change reaches the engine.
@@ -117,15 +104,14 @@ impl UndoBuffer {
     }
 
     /// Returns the next rows as they were at the freeze, or an empty list at the end. No apply may write meanwhile.
-    pub(super) fn read_next_rows(&mut self, raw: &dyn RawRowView, cipher: &dyn RowCipher) -> Result<Vec<Row>, Error> {
+    pub(super) fn read_next_rows(&mut self, engine: RowReader<'_>) -> Result<Vec<Row>, Error> {
         for (range, (from, _)) in key_range_bounds().enumerate() {
             while let Some(end) = self.range_ends[range].clone().filter(|end| *end > self.read_up_to) {
                 if self.has_overflowed {
                     return Err(Error::FreezeOverflow);
                 }
                 let from = from.clone().max(next_key(&self.read_up_to));
-                let read =
-                    rows::read_range(raw, cipher, (&from, &next_key(&end)), Order::Ascending, STEP_ROWS, STEP_BYTES)?;
+                let read = engine.read_range(&from..&next_key(&end), Order::Ascending, STEP_ROWS, STEP_BYTES)?;
                 let read_bytes: usize = read.iter().map(|(key, value)| row_bytes(key, value)).sum();
                 let is_partial = read.len() == STEP_ROWS || read_bytes >= STEP_BYTES;
                 let last = read.last().map(|(key, _)| key.clone()).filter(|_| is_partial).unwrap_or(end);

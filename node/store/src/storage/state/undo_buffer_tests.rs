@@ -1,5 +1,7 @@
 use super::*;
 use crate::storage::state::engine::RawBatch;
+use crate::storage::state::row_cipher::RowCipher;
+use crate::storage::state::rows;
 use crate::storage::state::tests::Random;
 use crate::storage::state::tests::memory_rows::MemoryRows;
 use crate::storage::testing::TestRowCipher;
@@ -18,11 +20,11 @@ impl Table {
     }
 
     fn begin(&self, used_bytes_max: usize) -> UndoBuffer {
-        UndoBuffer::begin(&self.raw, &*self.cipher, used_bytes_max).unwrap()
+        UndoBuffer::begin(RowReader { raw: &self.raw, cipher: &*self.cipher }, used_bytes_max).unwrap()
     }
 
     fn read_next_rows(&self, undo_buffer: &mut UndoBuffer) -> Result<Vec<Row>, Error> {
-        undo_buffer.read_next_rows(&self.raw, &*self.cipher)
+        undo_buffer.read_next_rows(RowReader { raw: &self.raw, cipher: &*self.cipher })
     }
 
     fn change(&mut self, key: &[u8], value: Option<&[u8]>, undo_buffer: Option<&mut UndoBuffer>) {

@@ -84,13 +84,9 @@ pub(super) struct KeyWindowCache {
 
 impl KeyWindowCache {
     pub(crate) fn new(window_bytes: fn(&[u8]) -> Option<usize>) -> Self {
-        let cached = Cache::with(
-            EXPECTED_WINDOWS,
-            memory::scale_to_memory_limit(CACHE_BYTES),
-            ByteWeighter,
-            RandomState::default(),
-            DefaultLifecycle::default(),
-        );
+        let bytes = memory::scale_to_memory_limit(CACHE_BYTES);
+        let cached =
+            Cache::with(EXPECTED_WINDOWS, bytes, ByteWeighter, RandomState::default(), DefaultLifecycle::default());
         Self { cached, window_bytes }
     }
 
@@ -124,10 +120,8 @@ impl KeyWindowCache {
             // Only the first and the last window contain a bound of the range.
             let from = bounds.start.strip_prefix(window.as_slice()).unwrap_or_default();
             let to = bounds.end.strip_prefix(window.as_slice());
-            let inside = suffixes
-                .iter()
-                .skip_while(|suffix| *suffix < from)
-                .take_while(|suffix| to.is_none_or(|to| *suffix < to));
+            let inside = suffixes.iter().skip_while(|suffix| *suffix < from);
+            let inside = inside.take_while(|suffix| to.is_none_or(|to| *suffix < to));
             rows.extend(inside.map(|suffix| ([&window, suffix].concat(), Vec::new())));
         }
         if order == Order::Descending {
@@ -178,15 +172,11 @@ fn windows_in_range(bounds: &Range<&[u8]>, window_bytes: fn(&[u8]) -> Option<usi
 
 /// Returns the next window prefix of the same length, or `None` after the last.
 fn next_window(window: &[u8]) -> Option<Vec<u8>> {
+    let raised = window.iter().rposition(|byte| *byte < u8::MAX)?;
     let mut next = window.to_vec();
-    for byte in next.iter_mut().rev() {
-        let (value, wrapped) = byte.overflowing_add(1);
-        *byte = value;
-        if !wrapped {
-            return Some(next);
-        }
-    }
-    None
+    next[raised] += 1;
+    next[raised + 1..].fill(0);
+    Some(next)
 }
 
 #[cfg(test)]

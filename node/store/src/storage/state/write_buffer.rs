@@ -127,7 +127,7 @@ impl WriteBuffer {
         meta: &StateMeta,
         checksum: &mut StoredRowsChecksum,
     ) -> Result<RawBatch, Error> {
-        self.replaced_lengths.iter().try_for_each(|(key, length)| checksum.remove_row_and_parts(raw, key, *length))?;
+        self.replaced_lengths.iter().try_for_each(|(key, length)| checksum.remove_row(raw, key, *length))?;
         let mut writes = RawBatch::with_capacity(self.kinds.iter().map(|kind| kind.rows.len()).sum::<usize>() + 3);
         let mut replaced_lengths = self.replaced_lengths.iter().peekable();
         for (key, value) in self.rows() {
@@ -233,7 +233,7 @@ mod tests {
                         }
                         MemoryLookup::Miss => {
                             assert_eq!(
-                                rows::get_row(&raw, &*cipher, &key).unwrap(),
+                                rows::RowReader { raw: &raw, cipher: &*cipher }.get_row(&key).unwrap(),
                                 truth,
                                 "seed {seed}, round {round}"
                             )

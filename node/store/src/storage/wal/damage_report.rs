@@ -7,17 +7,15 @@
 //!           └ applied in order: append, cut, purge, checkpoint ─► whole entries by index
 //! ```
 
-use super::engine::{RecordEffect, read_record};
+use super::engine::{FILE_BYTES_MAX, RecordEffect, list_log_files, read_record};
 use super::{EntryId, PayloadCipher, SyncedPosition};
 use crate::storage::fs::{FsError, read_bounded};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::ops::RangeInclusive;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-/// The size limit for reading a file. It is far above a log file's target size plus one payload.
-const FILE_BYTES_MAX: u64 = 64 << 20;
 /// An error message lists at most this many ranges. A report lists all.
 const RANGES_SHOWN_MAX: usize = 8;
 
@@ -27,12 +25,8 @@ pub(super) fn read_record_effects(
     cipher: &dyn PayloadCipher,
     on_effect: &mut dyn FnMut(RecordEffect),
 ) -> io::Result<u64> {
-    let mut files: Vec<PathBuf> =
-        std::fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<_>>()?;
-    files.retain(|path| path.extension().is_some_and(|extension| extension == "wal"));
-    files.sort();
     let mut unread_bytes = 0;
-    for path in files {
+    for path in list_log_files(directory)? {
         plantao_net::system::page_cache::drop_page_cache(&std::fs::File::open(&path)?);
         let bytes = read_bounded(&path, FILE_BYTES_MAX).map_err(|error| match error {
             FsError::Io { source, .. } => source,
@@ -46,10 +40,9 @@ pub(super) fn read_record_effects(
                 rest = rest.get(length..).unwrap_or_default();
                 continue;
             }
-            let next =
-                (1..rest.len()).find(|from| rest.get(*from..).is_some_and(|rest| read_record(rest, cipher).is_some()));
-            unread_bytes += next.unwrap_or(rest.len()) as u64;
-            rest = rest.get(next.unwrap_or(rest.len())..).unwrap_or_default();
+            let next = (1..rest.len()).find(|from| read_record(&rest[*from..], cipher).is_some()).unwrap_or(rest.len());
+            unread_bytes += next as u64;
+            rest = &rest[next..];
         }
     }
     Ok(unread_bytes)
@@ -159,11 +152,9 @@ impl DamageReport {
     /// Returns the entries that the log had and that are no longer intact.
     pub fn lost_entries(&self) -> IndexRanges {
         let mut lost_entries = IndexRanges::default();
-        self.known_entry_range()
-            .into_iter()
-            .flatten()
-            .filter(|index| !self.intact.contains_key(index))
-            .for_each(|index| lost_entries.add_index(index));
+        for index in (self.first..self.end).filter(|index| !self.intact.contains_key(index)) {
+            lost_entries.add_index(index);
+        }
         lost_entries
     }
 

@@ -6,7 +6,7 @@
 //! where the log ends, and earlier entries beyond that end no longer count.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::Duration;
@@ -18,7 +18,10 @@ use raft_log::{DumpApi, RaftLogAction, WALRecord};
 use super::record::{EntryRun, RecordPosition, RecordSlice, invalid_data_error};
 use super::spans::RecordSpans;
 use super::{EntryId, LogEntry, PayloadCipher, StoredVote, WalOptions, WalState};
+use crate::storage::fs::list_dir;
 
+/// The size limit for reading a file. It is far above a log file's target size, which a file exceeds only by its last record.
+pub(super) const FILE_BYTES_MAX: u64 = 64 << 20;
 /// The buffer for reading a log file when the log opens. The engine's default is 64 MiB.
 const READ_BUFFER_BYTES: usize = 1024 * 1024;
 /// The engine's cache can be small: the engine always keeps the open file's records in memory, and our own cache of decrypted
@@ -140,17 +143,18 @@ impl LogEngine {
         self.spans.entry_id_at(index)
     }
 
+    /// Whether the log holds exactly this entry.
+    fn holds(&self, id: EntryId) -> bool {
+        self.id_at(id.index) == Some(id)
+    }
+
     /// Whether the log holds every entry between the purged one and the last. The engine checks that records are consecutive, but
     /// does not notice a missing first file, because the second file starts with a checkpoint.
     pub(super) fn has_no_gap(&self) -> bool {
         let state = self.state();
         let first = state.purged.map_or(0, |id| id.index.saturating_add(1));
-        match state.last {
-            Some(last) if Some(last) != state.purged => {
-                self.id_at(first).is_some() && self.id_at(last.index) == Some(last)
-            }
-            _ => true,
-        }
+        let last = state.last.filter(|last| Some(*last) != state.purged);
+        last.is_none_or(|last| self.id_at(first).is_some() && self.holds(last))
     }
 
     fn last_record_number(&self) -> u64 {
@@ -178,12 +182,11 @@ impl LogEngine {
 
     /// Records the commit index, and returns whether it wrote anything. The index is a hint that may overtake a queued truncation
     /// or append, so it is recorded only once the log holds exactly that entry.
-    pub(super) fn save_commit_index(&mut self, id: EntryId) -> io::Result<bool> {
-        let state = self.state();
-        if Some(id) <= state.committed || self.id_at(id.index) != Some(id) {
+    pub(super) fn save_commit_index(&mut self, committed: Option<EntryId>) -> io::Result<bool> {
+        if committed <= self.state().committed || !committed.is_some_and(|id| self.holds(id)) {
             return Ok(false);
         }
-        self.log.commit(RecordPosition::new(self.last_record_number(), Some(id))).map(|_| true)
+        self.log.commit(RecordPosition::new(self.last_record_number(), committed)).map(|_| true)
     }
 
     /// Removes the entries after `keep`, or all entries for `None`.
@@ -193,7 +196,7 @@ impl LogEngine {
             return Ok(());
         }
         // If the log begins after `keep`, all its entries are removed.
-        let last_kept = last_kept.filter(|id| self.id_at(id.index) == Some(*id)).max(state.purged);
+        let last_kept = last_kept.filter(|id| self.holds(*id)).max(state.purged);
         let position = RecordPosition::new(self.last_record_number().saturating_add(1), last_kept);
         self.log.append([(position, EntryRun::default())])?;
         self.spans.truncate_from(position.end);
@@ -204,10 +207,8 @@ impl LogEngine {
     pub(super) fn start_new_file(&mut self) -> io::Result<()> {
         loop {
             let size_before = self.log.stat().open_chunk.size;
-            self.log.append([(
-                RecordPosition::new(self.last_record_number().saturating_add(1), self.state().last),
-                EntryRun::padding(),
-            )])?;
+            let position = RecordPosition::new(self.last_record_number().saturating_add(1), self.state().last);
+            self.log.append([(position, EntryRun::padding())])?;
             if self.log.stat().open_chunk.size < size_before + EntryRun::padding().bytes() as u64 {
                 return Ok(());
             }
@@ -260,6 +261,11 @@ impl LogEngine {
     pub(super) fn disk_bytes(&self) -> u64 {
         self.log.on_disk_size()
     }
+}
+
+/// Lists the log's files, oldest first. Each file's name is its offset in the whole log.
+pub(super) fn list_log_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    Ok(list_dir(directory)?.into_iter().filter(|path| path.extension().is_some_and(|end| end == "wal")).collect())
 }
 
 /// Builds the map from entries to records. It reads the files sequentially, because the engine would read each record separately.

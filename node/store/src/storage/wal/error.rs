@@ -3,7 +3,6 @@
 use crate::storage::wal::payload_cipher::PayloadDecryptError;
 use crate::storage::wal::watermark::{LogIdentity, WatermarkError};
 use plantao_text::text;
-use std::fmt;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -17,16 +16,10 @@ use crate::storage::fs::FsError;
 pub enum WalError {
     /// A write or sync failed, and the log accepts no more writes.
     #[error("a write or sync of the raft log failed, so the log has stopped")]
-    Failed {
-        #[source]
-        source: Arc<io::Error>,
-    },
+    Failed { source: Arc<io::Error> },
     /// The watermark could not be written, and the log must not continue without it.
     #[error("the watermark of the raft log could not be written, so the log has stopped")]
-    Watermark {
-        #[source]
-        source: Arc<WatermarkError>,
-    },
+    Watermark { source: Arc<WatermarkError> },
     #[error("the raft log is closed")]
     Closed,
     /// An appended entry does not follow the last one. Nothing was appended.
@@ -40,17 +33,12 @@ pub enum WalError {
     TooLarge { index: u64, bytes: usize },
     /// An entry fails to decrypt: it is damaged, or the storage key is wrong.
     #[error("entry {index} of the raft log does not open")]
-    Decrypt {
-        index: u64,
-        #[source]
-        source: PayloadDecryptError,
-    },
+    Decrypt { index: u64, source: PayloadDecryptError },
     /// An entry that the log should hold is missing or unreadable.
     #[error("entry {index} of the raft log cannot be read")]
     Unreadable {
         /// The index of the first unreadable entry.
         index: u64,
-        #[source]
         source: Arc<io::Error>,
     },
 }
@@ -76,13 +64,8 @@ pub enum OpenWalError {
     )]
     NeverCreated { directory: PathBuf },
     /// The log exists, but its watermark is missing or damaged.
-    #[error(
-        "{}", text!("store-open-wal-no-watermark", directory))]
-    NoWatermark {
-        directory: PathBuf,
-        #[source]
-        source: WatermarkError,
-    },
+    #[error("{}", text!("store-open-wal-no-watermark", directory))]
+    NoWatermark { directory: PathBuf, source: WatermarkError },
     /// The files belong to another node or cluster.
     #[error(
         "the raft log in {directory} belongs to node {} of cluster {}, not to node {} of cluster {}: the data \
@@ -100,8 +83,8 @@ pub enum OpenWalError {
         "the raft log in {directory} is behind its watermark: {what} was {}, and is {}; what node {node} had promised \
          to the cluster is lost, so it must never vote again under this id; remove node {node} from the cluster and \
          join with an empty data directory under a fresh id",
-        OptionalDetail(mark),
-        OptionalDetail(log)
+        mark.as_deref().unwrap_or("none"),
+        log.as_deref().unwrap_or("none")
     )]
     BehindWatermark {
         directory: PathBuf,
@@ -122,7 +105,6 @@ pub enum OpenWalError {
         directory: PathBuf,
         /// Lists the entries that are still intact.
         survey: Box<DamageReport>,
-        #[source]
         source: io::Error,
     },
     /// Entries are missing at the start or in the middle of the log.
@@ -137,7 +119,6 @@ pub enum OpenWalError {
         directory: PathBuf,
         /// The entry that failed to decrypt.
         index: u64,
-        #[source]
         source: PayloadDecryptError,
     },
     /// Another process has the log open.
@@ -145,43 +126,24 @@ pub enum OpenWalError {
     InUse { directory: PathBuf },
     /// A file cannot be used.
     #[error("cannot use the files of the raft log")]
-    File(#[source] FsError),
+    File(#[from] FsError),
     /// The watermark cannot be used.
     #[error("cannot use the watermark of the raft log")]
     Watermark(#[source] WatermarkError),
     /// The directory cannot be read, or a thread cannot be started.
     #[error("{}", text!("store-open-wal-io", directory))]
-    Io {
-        directory: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    Io { directory: PathBuf, source: io::Error },
 }
 
 /// The values in the watermark that the log must have reached.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, derive_more::Display)]
 pub enum WatermarkField {
     /// The last synced entry.
+    #[display("the last entry")]
     LastEntry,
     /// The last purged entry.
+    #[display("the last purged entry")]
     PurgedEntry,
+    #[display("the vote")]
     Vote,
-}
-
-impl fmt::Display for WatermarkField {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::LastEntry => "the last entry",
-            Self::PurgedEntry => "the last purged entry",
-            Self::Vote => "the vote",
-        })
-    }
-}
-
-struct OptionalDetail<'a>(&'a Option<String>);
-
-impl fmt::Display for OptionalDetail<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0.as_deref().unwrap_or("none"))
-    }
 }

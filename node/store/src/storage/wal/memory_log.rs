@@ -20,9 +20,9 @@ fn memory_cost(entry: &LogEntry) -> usize {
     entry.payload.len() + ENTRY_BYTES
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct MemoryLog {
-    state: WalState,
+    pub(super) state: WalState,
     /// The index of the first entry: the one after the purged entry, or the first that was appended to an empty log.
     first_index: u64,
     /// A suffix of the log. Empty if the last entry is only on disk.
@@ -33,7 +33,7 @@ pub(super) struct MemoryLog {
     synced_end: u64,
     /// Each truncation raises this count. A sync that began before a truncation proves nothing about the entries that replaced
     /// the truncated ones.
-    truncation_count: u64,
+    pub(super) truncation_count: u64,
 }
 
 /// Where a reader finds the requested entries.
@@ -48,25 +48,8 @@ pub(super) enum ReadPlan {
 
 impl MemoryLog {
     pub(super) fn new(state: WalState, cache_bytes_max: usize) -> Self {
-        let synced_end = state.next_index();
         let first_index = state.purged.map_or(0, |id| id.index.saturating_add(1));
-        Self {
-            state,
-            first_index,
-            cache: VecDeque::new(),
-            cache_bytes: 0,
-            cache_bytes_max,
-            synced_end,
-            truncation_count: 0,
-        }
-    }
-
-    pub(super) fn state(&self) -> WalState {
-        self.state
-    }
-
-    pub(super) fn truncation_count(&self) -> u64 {
-        self.truncation_count
+        Self { state, first_index, cache_bytes_max, synced_end: state.next_index(), ..Self::default() }
     }
 
     /// Appends all of `entries` or none.
@@ -158,11 +141,9 @@ impl MemoryLog {
     }
 
     fn evict_synced_entries(&mut self) {
-        while self.cache_bytes > self.cache_bytes_max {
-            let synced_end = self.synced_end;
-            let Some(entry) = self.cache.pop_front_if(|entry| entry.id.index < synced_end) else {
-                break;
-            };
+        while self.cache_bytes > self.cache_bytes_max
+            && let Some(entry) = self.cache.pop_front_if(|entry| entry.id.index < self.synced_end)
+        {
             self.cache_bytes -= memory_cost(&entry);
         }
     }
@@ -183,12 +164,12 @@ mod tests {
     fn a_sync_from_before_a_truncation_does_not_cover_later_entries() {
         let mut image = MemoryLog::new(WalState::default(), 0);
         image.append(&entries(1, 0..10)).unwrap();
-        let truncation_count = image.truncation_count();
+        let truncation_count = image.truncation_count;
         image.truncate_after(Some(EntryId { term: 1, node: 1, index: 4 }));
         image.append(&entries(2, 5..10)).unwrap();
         image.mark_synced(truncation_count, 10);
         assert!(matches!(image.plan_read(&(5..10), usize::MAX), ReadPlan::Cached(found) if found == entries(2, 5..10)));
-        image.mark_synced(image.truncation_count(), 10);
+        image.mark_synced(image.truncation_count, 10);
         assert!(matches!(image.plan_read(&(5..10), usize::MAX), ReadPlan::OnDisk { .. }));
     }
 }

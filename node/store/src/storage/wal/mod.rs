@@ -21,11 +21,12 @@ use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicUsize;
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, PoisonError, RwLock};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use plantao_node_base::memory;
 use tokio::sync::{Semaphore, mpsc, watch};
 
@@ -63,20 +64,19 @@ const READ_PIECE_BYTES: usize = 1024 * 1024;
 /// How often a read is retried because the log was truncated meanwhile.
 const READ_ATTEMPTS_MAX: usize = 16;
 
+type SharedCipher = Arc<dyn PayloadCipher>;
+type WalResult<T> = Result<T, WalError>;
+type OpenResult<T> = Result<T, OpenWalError>;
+
 /// Identifies a log entry by its term, leader and index. A later term sorts higher, whatever the index.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, derive_more::Display)]
+#[display("{index} (term {term}, leader {node})")]
 pub struct EntryId {
     pub term: u64,
     /// The leader's node id.
     pub node: u64,
     /// The log index, starting at 0.
     pub index: u64,
-}
-
-impl fmt::Display for EntryId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} (term {}, leader {})", self.index, self.term, self.node)
-    }
 }
 
 /// A Raft vote: the term, the candidate, and whether a quorum granted it. The saved vote never decreases.
@@ -171,15 +171,14 @@ pub struct WalInner {
 }
 
 struct JoinOnDrop {
-    thread: Mutex<Option<JoinHandle<()>>>,
+    thread: Option<JoinHandle<()>>,
 }
 
 impl Drop for JoinOnDrop {
     fn drop(&mut self) {
-        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
-        if let Some(thread) = thread {
+        if let Some(thread) = self.thread.take() {
             // A callback may drop the last handle on one of the log's threads, where a join would deadlock.
-            let is_own = writer::is_in_callback() || thread.thread().id() == std::thread::current().id();
+            let is_own = writer::IN_CALLBACK.get() || thread.thread().id() == std::thread::current().id();
             if !is_own && thread.join().is_err() {
                 tracing::error!("the raft log's thread panicked");
             }
@@ -196,17 +195,12 @@ impl fmt::Debug for Wal {
 impl Wal {
     /// Durably creates the log and the watermark of a node that has just received its id. Blocks. May be repeated after a crash
     /// as long as nothing was written to the log.
-    pub fn create(
-        data: &DataDir,
-        identity: LogIdentity,
-        cipher: Arc<dyn PayloadCipher>,
-        options: WalOptions,
-    ) -> Result<Self, OpenWalError> {
+    pub fn create(data: &DataDir, owner: LogIdentity, cipher: SharedCipher, options: WalOptions) -> OpenResult<Self> {
         let directory = data.log_dir();
         if data.watermark_file().exists() {
             return Err(OpenWalError::Exists { directory });
         }
-        create_dir_durably(&directory).map_err(OpenWalError::File)?;
+        create_dir_durably(&directory)?;
         let mut engine = open_engine(&directory, &options)?;
         if engine.state() != WalState::default() {
             return Err(OpenWalError::Exists { directory });
@@ -214,21 +208,16 @@ impl Wal {
         let (on_synced, outcome) = FlushCallback::with_receiver();
         let result = engine.flush(on_synced).and_then(|()| outcome.recv().map_err(io::Error::other)?);
         result.map_err(|source| OpenWalError::Io { directory: directory.clone(), source })?;
-        sync_dir(&directory).map_err(OpenWalError::File)?;
-        let watermark = Watermark::create(&data.watermark_file(), identity).map_err(OpenWalError::Watermark)?;
+        sync_dir(&directory)?;
+        let watermark = Watermark::create(&data.watermark_file(), owner).map_err(OpenWalError::Watermark)?;
         Self::start(directory, engine, watermark, cipher, options)
     }
 
     /// Opens the log that [`create`](Self::create) made. Blocks while it reads the whole log. Drops a torn last record, which a
     /// crash can leave, and refuses any other difference from the acknowledged data.
-    pub fn open(
-        data: &DataDir,
-        identity: LogIdentity,
-        cipher: Arc<dyn PayloadCipher>,
-        options: WalOptions,
-    ) -> Result<Self, OpenWalError> {
+    pub fn open(data: &DataDir, owner: LogIdentity, cipher: SharedCipher, options: WalOptions) -> OpenResult<Self> {
         let (engine, watermark) =
-            open_and_verify(data, identity, cipher.as_ref(), &options).map_err(|refusal| match refusal {
+            open_and_verify(data, owner, cipher.as_ref(), &options).map_err(|refusal| match refusal {
                 // The survey of intact entries runs only after a failure, so that an intact log is read only once.
                 OpenWalError::Damaged { directory, source, .. } => {
                     let position = Watermark::open(&data.watermark_file()).ok().map(|watermark| watermark.position());
@@ -237,7 +226,7 @@ impl Wal {
                 }
                 refusal => refusal,
             })?;
-        tail::rewrite_tail(&data.log_dir(), watermark.position().last, cipher.as_ref()).map_err(OpenWalError::File)?;
+        tail::rewrite_tail(&data.log_dir(), watermark.position().last, cipher.as_ref())?;
         Self::start(data.log_dir(), engine, watermark, cipher, options)
     }
 
@@ -245,9 +234,9 @@ impl Wal {
         directory: PathBuf,
         engine: LogEngine,
         watermark: Watermark,
-        cipher: Arc<dyn PayloadCipher>,
+        cipher: SharedCipher,
         options: WalOptions,
-    ) -> Result<Self, OpenWalError> {
+    ) -> OpenResult<Self> {
         let (jobs, queue) = mpsc::channel(QUEUE_JOBS_MAX);
         let shared = Arc::new(WalShared {
             memory_log: Mutex::new(MemoryLog::new(engine.state(), options.cache_bytes)),
@@ -257,18 +246,12 @@ impl Wal {
             unfinished_jobs: AtomicUsize::new(0),
             failure: watch::Sender::new(None),
         });
-        let writer = LogWriter::spawn(shared.clone(), queue, options.watermark_interval)
-            .map_err(|source| OpenWalError::Io { directory, source })?;
+        let writer = LogWriter { shared: shared.clone(), jobs: queue }.spawn(options.watermark_interval);
+        let writer = writer.map_err(|source| OpenWalError::Io { directory, source })?;
         let unsynced_bytes_max = options.unsynced_bytes_max.clamp(1, Semaphore::MAX_PERMITS >> 1);
-        Ok(Self {
-            inner: Arc::new(WalInner {
-                jobs,
-                unsynced: Arc::new(Semaphore::new(unsynced_bytes_max)),
-                unsynced_bytes_max,
-                shared,
-                _writer: JoinOnDrop { thread: Mutex::new(Some(writer)) },
-            }),
-        })
+        let unsynced = Arc::new(Semaphore::new(unsynced_bytes_max));
+        let writer = JoinOnDrop { thread: Some(writer) };
+        Ok(Self { inner: Arc::new(WalInner { jobs, unsynced, unsynced_bytes_max, shared, _writer: writer }) })
     }
 
     /// Appends `entries`, which must follow the last entry, and makes them readable before it returns. A thread of the log calls
@@ -278,7 +261,7 @@ impl Wal {
         &self,
         entries: Vec<LogEntry>,
         on_synced: impl FnOnce(Result<(), WalError>) + Send + 'static,
-    ) -> Result<(), WalError> {
+    ) -> WalResult<()> {
         // `JobCompletion` is created first, so that the callback runs on every return path.
         let completion = JobCompletion::new(on_synced);
         let mut bytes = 0;
@@ -293,13 +276,13 @@ impl Wal {
         let permit = self.inner.unsynced.clone().acquire_many_owned(permits).await.map_err(|_| WalError::Closed)?;
         self.enqueue_job(|memory_log| {
             memory_log.append(&entries)?;
-            Ok(WalJob::Append { truncation_count: memory_log.truncation_count(), entries, permit, completion })
+            Ok(WalJob::Append { truncation_count: memory_log.truncation_count, entries, permit, completion })
         })
         .await
     }
 
     /// Saves the vote; returns after the sync of the log and of the watermark.
-    pub async fn save_vote(&self, vote: StoredVote) -> Result<(), WalError> {
+    pub async fn save_vote(&self, vote: StoredVote) -> WalResult<()> {
         let (completion, receiver) = JobCompletion::with_receiver();
         self.enqueue_job(|memory_log| {
             memory_log.save_vote(vote)?;
@@ -312,11 +295,11 @@ impl Wal {
     /// Records the commit index without waking the writer. It is written with the next sync, or with the watermark if no sync
     /// follows. After a crash, an older value only delays applying the entries.
     pub fn save_committed(&self, committed: Option<EntryId>) {
-        self.inner.shared.memory_log().save_committed(committed);
+        self.inner.shared.memory_log.lock().save_committed(committed);
     }
 
     /// Removes the entries after `keep`, or all entries for `None`. The truncation is queued in order with other writes.
-    pub async fn truncate_after(&self, last_kept: Option<EntryId>) -> Result<(), WalError> {
+    pub async fn truncate_after(&self, last_kept: Option<EntryId>) -> WalResult<()> {
         self.enqueue_job(|memory_log| {
             memory_log.truncate_after(last_kept);
             Ok(WalJob::Truncate { last_kept })
@@ -326,7 +309,7 @@ impl Wal {
 
     /// Removes the entries up to and including `upto`. If `upto` is beyond the last entry, the log continues after `upto`. The
     /// purge is queued in order with other writes, and files with only purged entries are deleted after the sync.
-    pub async fn purge(&self, upto: EntryId) -> Result<(), WalError> {
+    pub async fn purge(&self, upto: EntryId) -> WalResult<()> {
         self.enqueue_job(|memory_log| {
             memory_log.purge(upto);
             Ok(WalJob::Purge { upto })
@@ -335,7 +318,7 @@ impl Wal {
     }
 
     /// Starts a new log file, so that a purge up to any later entry deletes all current entries from the disk.
-    pub async fn start_new_file(&self) -> Result<(), WalError> {
+    pub async fn start_new_file(&self) -> WalResult<()> {
         let (completion, receiver) = JobCompletion::with_receiver();
         self.enqueue_job(|_| Ok(WalJob::CloseFile { completion })).await?;
         receiver.await.unwrap_or(Err(WalError::Closed))
@@ -343,13 +326,13 @@ impl Wal {
 
     /// Returns the vote and the bounds of the log, including queued writes.
     pub fn state(&self) -> WalState {
-        self.inner.shared.memory_log().state()
+        self.inner.shared.memory_log.lock().state
     }
 
     /// Returns the entries of `range` that the log holds, in order and without a gap. With `bytes_max` it may return only a
     /// prefix, but at least one entry if there is any. Recent entries come from memory; others are read and decrypted on a
     /// blocking thread of the tokio runtime.
-    pub async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> Result<Vec<LogEntry>, WalError> {
+    pub async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> WalResult<Vec<LogEntry>> {
         let shared = &self.inner.shared;
         let bytes_max = bytes_max.unwrap_or(usize::MAX);
         let mut attempts = 0;
@@ -358,18 +341,17 @@ impl Wal {
         loop {
             shared.check_not_failed()?;
             let next = entries.last().map_or(range.start, |entry| entry.id.index + 1);
-            let plan = shared.memory_log().plan_read(&(next..range.end), bytes_max.saturating_sub(bytes));
-            let (piece_entries, truncation_count) = match plan {
+            let plan = shared.memory_log.lock().plan_read(&(next..range.end), bytes_max.saturating_sub(bytes));
+            let (piece_entries, stale) = match plan {
                 ReadPlan::Nothing => return Ok(entries),
-                ReadPlan::Cached(piece_entries) => (piece_entries, None),
+                ReadPlan::Cached(piece_entries) => (piece_entries, false),
                 ReadPlan::OnDisk { range, truncation_count } => {
-                    let piece = bytes_max.saturating_sub(bytes).min(READ_PIECE_BYTES);
-                    (self.read_from_disk(range, piece).await?, Some(truncation_count))
+                    let piece_bytes = bytes_max.saturating_sub(bytes).min(READ_PIECE_BYTES);
+                    let piece_entries = self.read_from_disk(range, piece_bytes).await?;
+                    // A read from disk is valid only if no truncation or purge has hit these entries meanwhile.
+                    (piece_entries, shared.memory_log.lock().truncation_count != truncation_count)
                 }
             };
-            // A read from disk is valid only if no truncation or purge has hit these entries meanwhile.
-            let stale = truncation_count
-                .is_some_and(|truncation_count| shared.memory_log().truncation_count() != truncation_count);
             let first = piece_entries.first().map(|entry| entry.id.index);
             let gap = first != Some(next) && !entries.is_empty();
             if stale || gap || first.is_none() {
@@ -397,29 +379,22 @@ impl Wal {
     }
 
     /// Reads one piece of the log from disk, and decrypts it.
-    async fn read_from_disk(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<LogEntry>, WalError> {
+    async fn read_from_disk(&self, range: Range<u64>, bytes_max: usize) -> WalResult<Vec<LogEntry>> {
         let shared = self.inner.shared.clone();
         let index = range.start;
+        let unreadable = move |source| WalError::Unreadable { index, source: Arc::new(source) };
         let read = move || {
-            let records = {
-                let engine = shared.engine.read().unwrap_or_else(PoisonError::into_inner);
-                let engine = engine.as_ref().ok_or(WalError::Closed)?;
-                engine
-                    .read(range.start, range.end, bytes_max)
-                    .map_err(|source| WalError::Unreadable { index, source: Arc::new(source) })?
-            };
+            let engine = shared.engine.read().unwrap_or_else(PoisonError::into_inner);
+            let records = engine.as_ref().ok_or(WalError::Closed)?.read(range.start, range.end, bytes_max);
+            drop(engine);
             let mut entries = Vec::new();
-            for record in records {
-                let decrypted = record.decrypt(&*shared.cipher);
-                entries.extend(
-                    decrypted.map_err(|source| WalError::Decrypt { index: record.first_requested_index(), source })?,
-                );
+            for record in records.map_err(unreadable)? {
+                let index = record.requested.start;
+                entries.extend(record.decrypt(&*shared.cipher).map_err(|source| WalError::Decrypt { index, source })?);
             }
             Ok(entries)
         };
-        plantao_node_base::work::blocking(read)
-            .await
-            .unwrap_or_else(|error| Err(WalError::Unreadable { index, source: Arc::new(io::Error::other(error)) }))
+        plantao_node_base::work::blocking(read).await.map_err(|error| unreadable(io::Error::other(error)))?
     }
 
     /// Bytes of the log's files; 0 once closed. Takes the engine's lock for a moment: for metrics, not for hot paths.
@@ -431,26 +406,21 @@ impl Wal {
     /// Waits until the log fails, and returns the error. The node must then stop. Cancel safe.
     pub async fn wait_for_failure(&self) -> WalError {
         let mut failure = self.inner.shared.failure.subscribe();
-        match failure.wait_for(Option::is_some).await {
-            Ok(error) => error.clone().unwrap_or(WalError::Closed),
-            Err(_) => WalError::Closed,
-        }
+        let error = failure.wait_for(Option::is_some).await.ok().and_then(|error| error.clone());
+        error.unwrap_or(WalError::Closed)
     }
 
     /// Syncs the queued writes, writes the watermark, and releases the files. Every later call fails.
-    pub async fn close(&self) -> Result<(), WalError> {
+    pub async fn close(&self) -> WalResult<()> {
         let (completion, receiver) = JobCompletion::with_receiver();
         self.inner.jobs.send(WalJob::Close { completion }).await.map_err(|_| self.stop_reason())?;
         receiver.await.unwrap_or(Err(WalError::Closed))
     }
 
     /// Updates the memory log and queues the matching disk job under one lock, so that memory and disk see the same order.
-    async fn enqueue_job(
-        &self,
-        prepare: impl FnOnce(&mut MemoryLog) -> Result<WalJob, WalError>,
-    ) -> Result<(), WalError> {
+    async fn enqueue_job(&self, prepare: impl FnOnce(&mut MemoryLog) -> WalResult<WalJob>) -> WalResult<()> {
         let queue_slot = self.inner.jobs.reserve().await.map_err(|_| self.stop_reason())?;
-        let mut memory_log = self.inner.shared.memory_log();
+        let mut memory_log = self.inner.shared.memory_log.lock();
         self.inner.shared.check_not_failed()?;
         let job = prepare(&mut memory_log)?;
         self.inner.shared.submit_job(memory_log, job, queue_slot);
@@ -468,25 +438,23 @@ fn open_and_verify(
     identity: LogIdentity,
     cipher: &dyn PayloadCipher,
     options: &WalOptions,
-) -> Result<(LogEngine, Watermark), OpenWalError> {
+) -> OpenResult<(LogEngine, Watermark)> {
     let directory = data.log_dir();
     let has_log =
         LogEngine::has_files(&directory).map_err(|source| OpenWalError::Io { directory: directory.clone(), source })?;
     let watermark = match Watermark::open(&data.watermark_file()) {
         Ok(watermark) => watermark,
-        Err(WatermarkError::Missing { .. }) if !has_log => {
-            return Err(OpenWalError::NeverCreated { directory });
-        }
+        Err(WatermarkError::Missing { .. }) if !has_log => return Err(OpenWalError::NeverCreated { directory }),
         Err(source @ (WatermarkError::Missing { .. } | WatermarkError::Damaged { .. })) => {
             return Err(OpenWalError::NoWatermark { directory, source });
         }
         Err(error) => return Err(OpenWalError::Watermark(error)),
     };
-    if let Some(slot) = watermark.damaged_slot() {
+    if let Some(slot) = watermark.damaged_slot {
         tracing::warn!(slot, "one slot of the raft log's watermark is damaged, the other one is used");
     }
-    if watermark.identity() != identity {
-        let found = watermark.identity();
+    let found = watermark.identity();
+    if found != identity {
         return Err(OpenWalError::WrongIdentity { directory, expected: identity, found });
     }
     if !has_log {
@@ -496,40 +464,34 @@ fn open_and_verify(
     if !engine.has_no_gap() {
         return Err(OpenWalError::MissingEntries { directory });
     }
-    check_watermark(&engine, watermark.position(), identity, &directory)?;
+    check_watermark(&engine, &watermark, &directory)?;
     check_storage_key(&engine, cipher, &directory)?;
     Ok((engine, watermark))
 }
 
 /// Decrypts the last entry, so that a wrong storage key is detected at the start and not when a peer requests an old entry.
-fn check_storage_key(engine: &LogEngine, cipher: &dyn PayloadCipher, directory: &Path) -> Result<(), OpenWalError> {
+fn check_storage_key(engine: &LogEngine, cipher: &dyn PayloadCipher, directory: &Path) -> OpenResult<()> {
     let state = engine.state();
-    let Some(last) = state.last.filter(|last| Some(*last) != state.purged) else {
-        return Ok(());
-    };
-    let records = engine
-        .read(last.index, last.index.saturating_add(1), usize::MAX)
-        .map_err(|source| damaged_log_error(directory, source))?;
-    for record in records {
+    let Some(last) = state.last.filter(|last| Some(*last) != state.purged) else { return Ok(()) };
+    let records = engine.read(last.index, last.index.saturating_add(1), usize::MAX);
+    for record in records.map_err(|source| damaged_log_error(directory, source))? {
+        let index = record.requested.start;
         record.decrypt(cipher).map_err(|source| OpenWalError::Decrypt {
-            directory: directory.to_owned(),
-            index: record.first_requested_index(),
+            directory: directory.into(),
+            index,
             source,
         })?;
     }
     Ok(())
 }
 
-fn open_engine(directory: &Path, options: &WalOptions) -> Result<LogEngine, OpenWalError> {
-    LogEngine::open(directory, options).map_err(|source| {
-        let directory = directory.to_owned();
-        match source.kind() {
-            io::ErrorKind::WouldBlock => OpenWalError::InUse { directory },
-            io::ErrorKind::PermissionDenied | io::ErrorKind::StorageFull | io::ErrorKind::ReadOnlyFilesystem => {
-                OpenWalError::Io { directory, source }
-            }
-            _ => OpenWalError::Damaged { directory, survey: Box::default(), source },
+fn open_engine(directory: &Path, options: &WalOptions) -> OpenResult<LogEngine> {
+    LogEngine::open(directory, options).map_err(|source| match source.kind() {
+        io::ErrorKind::WouldBlock => OpenWalError::InUse { directory: directory.to_owned() },
+        io::ErrorKind::PermissionDenied | io::ErrorKind::StorageFull | io::ErrorKind::ReadOnlyFilesystem => {
+            OpenWalError::Io { directory: directory.to_owned(), source }
         }
+        _ => damaged_log_error(directory, source),
     })
 }
 
@@ -538,22 +500,13 @@ fn damaged_log_error(directory: &Path, source: io::Error) -> OpenWalError {
 }
 
 /// Fails if the log is behind its watermark.
-fn check_watermark(
-    engine: &LogEngine,
-    mark: SyncedPosition,
-    identity: LogIdentity,
-    directory: &Path,
-) -> Result<(), OpenWalError> {
+fn check_watermark(engine: &LogEngine, watermark: &Watermark, directory: &Path) -> OpenResult<()> {
     fn to_text(value: Option<impl fmt::Display>) -> Option<String> {
         value.map(|value| value.to_string())
     }
-    let behind = |what, mark, log| OpenWalError::BehindWatermark {
-        directory: directory.to_owned(),
-        node: identity.node.get(),
-        what,
-        mark,
-        log,
-    };
+    let node = watermark.identity().node.get();
+    let behind = |what, mark, log| OpenWalError::BehindWatermark { directory: directory.into(), node, what, mark, log };
+    let mark = watermark.position();
     let state = engine.state();
     if state.vote < mark.vote {
         return Err(behind(WatermarkField::Vote, to_text(mark.vote), to_text(state.vote)));
@@ -567,11 +520,9 @@ fn check_watermark(
     // The log must hold exactly the watermark's last entry, unless it was purged. A truncation lowers the watermark first.
     if let Some(last) = mark.last
         && state.purged.is_none_or(|purged| purged.index < last.index)
+        && engine.id_at(last.index) != Some(last)
     {
-        let stored_id = engine.id_at(last.index);
-        if stored_id != Some(last) {
-            return Err(behind(WatermarkField::LastEntry, to_text(mark.last), to_text(stored_id)));
-        }
+        return Err(behind(WatermarkField::LastEntry, to_text(mark.last), to_text(engine.id_at(last.index))));
     }
     Ok(())
 }

@@ -33,6 +33,8 @@ const TAG_POSITION: u8 = b'P';
 const TAG_RUN: u8 = b'R';
 const TAG_VOTE: u8 = b'V';
 
+type DecryptedEntries = Result<Vec<LogEntry>, PayloadDecryptError>;
+
 /// Where the log ends after a record. Records are numbered, so a later record sorts higher even if it shortens the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct RecordPosition {
@@ -110,11 +112,7 @@ impl EntryRun {
     ///
     /// # Errors
     /// The run is damaged, or was encrypted for another index or with another key.
-    pub(super) fn decrypt(
-        &self,
-        first: EntryId,
-        cipher: &dyn PayloadCipher,
-    ) -> Result<Vec<LogEntry>, PayloadDecryptError> {
+    pub(super) fn decrypt(&self, first: EntryId, cipher: &dyn PayloadCipher) -> DecryptedEntries {
         let mut frames = Bytes::from(cipher.decrypt(first.index, &self.ciphertext)?);
         let mut entries = Vec::new();
         for index in (first.index..).take(self.count as usize) {
@@ -151,15 +149,10 @@ pub(super) struct RecordSlice {
 
 impl RecordSlice {
     /// Decrypts the record, and returns the requested entries.
-    pub(super) fn decrypt(&self, cipher: &dyn PayloadCipher) -> Result<Vec<LogEntry>, PayloadDecryptError> {
+    pub(super) fn decrypt(&self, cipher: &dyn PayloadCipher) -> DecryptedEntries {
         let mut entries = self.run.decrypt(self.first, cipher)?;
         entries.retain(|entry| self.requested.contains(&entry.id.index));
         Ok(entries)
-    }
-
-    /// The index of the first requested entry.
-    pub(super) fn first_requested_index(&self) -> u64 {
-        self.requested.start
     }
 }
 
@@ -185,31 +178,20 @@ pub(super) fn invalid_data_error(what: &'static str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
-fn expect_tag_byte(reader: &mut impl Read, expected: u8) -> io::Result<()> {
-    let mut tag = [0];
-    reader.read_exact(&mut tag)?;
-    if tag == [expected] { Ok(()) } else { Err(invalid_data_error("a value begins with the wrong tag")) }
+fn expect_tag_byte(reader: &mut impl Read, tag: u8) -> io::Result<()> {
+    if read_array(reader)? == [tag] { Ok(()) } else { Err(invalid_data_error("a value begins with the wrong tag")) }
 }
 
-fn read_u64(reader: &mut impl Read) -> io::Result<u64> {
-    let mut bytes = [0; 8];
+fn read_array<const N: usize>(reader: &mut impl Read) -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
     reader.read_exact(&mut bytes)?;
-    Ok(u64::from_be_bytes(bytes))
-}
-
-fn read_u32(reader: &mut impl Read) -> io::Result<u32> {
-    let mut bytes = [0; 4];
-    reader.read_exact(&mut bytes)?;
-    Ok(u32::from_be_bytes(bytes))
+    Ok(bytes)
 }
 
 impl Encode for RecordPosition {
     fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
         let mut bytes = [TAG_POSITION; 33];
-        let (_, numbers) = bytes.split_at_mut(1);
-        for (field, number) in numbers.as_chunks_mut().0.iter_mut().zip([self.record, self.term, self.node, self.end]) {
-            *field = number.to_be_bytes();
-        }
+        bytes[1..].copy_from_slice([self.record, self.term, self.node, self.end].map(u64::to_be_bytes).as_flattened());
         writer.write_all(&bytes)?;
         Ok(bytes.len())
     }
@@ -218,7 +200,7 @@ impl Encode for RecordPosition {
 impl Decode for RecordPosition {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
         expect_tag_byte(&mut reader, TAG_POSITION)?;
-        let mut number = || read_u64(&mut reader);
+        let mut number = || read_array(&mut reader).map(u64::from_be_bytes);
         Ok(Self { record: number()?, term: number()?, node: number()?, end: number()? })
     }
 }
@@ -236,10 +218,9 @@ impl Encode for StoredVote {
 impl Decode for StoredVote {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
         expect_tag_byte(&mut reader, TAG_VOTE)?;
-        let (term, node) = (read_u64(&mut reader)?, read_u64(&mut reader)?);
-        let mut committed = [0];
-        reader.read_exact(&mut committed)?;
-        match committed {
+        let mut number = || read_array(&mut reader).map(u64::from_be_bytes);
+        let (term, node) = (number()?, number()?);
+        match read_array(&mut reader)? {
             [0] => Ok(Self { term, node, committed: false }),
             [1] => Ok(Self { term, node, committed: true }),
             _ => Err(invalid_data_error("a vote is neither committed nor not")),
@@ -249,10 +230,8 @@ impl Decode for StoredVote {
 
 impl Encode for EntryRun {
     fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
-        let length = u32::try_from(self.ciphertext.len())
-            .ok()
-            .filter(|length| *length <= CIPHERTEXT_BYTES_MAX)
-            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "a sealed run is too large"))?;
+        let length = u32::try_from(self.ciphertext.len()).ok().filter(|length| *length <= CIPHERTEXT_BYTES_MAX);
+        let length = length.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "a sealed run is too large"))?;
         let head = Self::encode_head(self.count, length);
         writer.write_all(&head)?;
         writer.write_all(&crc32fast::hash(&head).to_be_bytes())?;
@@ -264,8 +243,8 @@ impl Encode for EntryRun {
 impl Decode for EntryRun {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
         expect_tag_byte(&mut reader, TAG_RUN)?;
-        let (count, length) = (read_u32(&mut reader)?, read_u32(&mut reader)?);
-        let check = read_u32(&mut reader)?;
+        let mut number = || read_array(&mut reader).map(u32::from_be_bytes);
+        let (count, length, check) = (number()?, number()?, number()?);
         if check != crc32fast::hash(&Self::encode_head(count, length)) || length > CIPHERTEXT_BYTES_MAX {
             return Err(invalid_data_error("count and length of a run fail their check"));
         }

@@ -34,13 +34,8 @@ impl SalvagedLog {
         read_record_effects(directory, cipher, &mut |effect| match effect {
             RecordEffect::Append { first, end, entries } => {
                 log.truncate_from(first.index);
-                log.entries.extend(
-                    entries
-                        .into_iter()
-                        .flatten()
-                        .map(|entry| (entry.id.index, entry))
-                        .filter(|(index, _)| *index >= from),
-                );
+                let wanted = entries.into_iter().flatten().filter(|entry| entry.id.index >= from);
+                log.entries.extend(wanted.map(|entry| (entry.id.index, entry)));
                 log.end = end;
             }
             RecordEffect::TruncateAfter(last_kept) => log.truncate_from(index_after(last_kept)),

@@ -201,11 +201,11 @@ fn commit_index_is_saved_only_for_an_entry_in_the_log() {
     add(&mut engine, entry(1, 0));
     add(&mut engine, entry(3, 1));
     let committed = entry(2, 1).id;
-    assert!(!engine.save_commit_index(committed).unwrap());
+    assert!(!engine.save_commit_index(Some(committed)).unwrap());
     assert_eq!(engine.state().committed, None);
     engine.truncate_after(Some(entry(1, 0).id)).unwrap();
     add(&mut engine, entry(2, 1));
-    assert!(engine.save_commit_index(committed).unwrap());
+    assert!(engine.save_commit_index(Some(committed)).unwrap());
     assert_eq!(engine.state().committed, Some(committed));
 }
 

@@ -12,6 +12,7 @@
 
 use super::{EntryId, StoredVote};
 use crate::storage::fs::{FsError, read_bounded, write_durably};
+use crate::storage::state::meta::FieldReader;
 use plantao_node_types::{ClusterId, NodeId};
 use plantao_text::text;
 use std::fs::{File, OpenOptions};
@@ -59,11 +60,7 @@ pub enum WatermarkError {
     File(#[source] FsError),
     /// A slot cannot be written or synced.
     #[error("{}", text!("store-watermark-write", path))]
-    Write {
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    Write { path: PathBuf, source: io::Error },
 }
 
 /// The open watermark file. One owner; every call blocks for a disk sync.
@@ -74,8 +71,8 @@ pub struct Watermark {
     identity: LogIdentity,
     sequence: u64,
     position: SyncedPosition,
-    /// The slot that was damaged when the file was opened, if any.
-    damaged_slot: Option<usize>,
+    /// The slot (0 or 1) that failed its check when the file was opened. The next write to it repairs it.
+    pub(super) damaged_slot: Option<usize>,
 }
 
 impl Watermark {
@@ -85,39 +82,26 @@ impl Watermark {
             return Err(WatermarkError::Exists { path: path.to_owned() });
         }
         let mut bytes = vec![0; FILE_BYTES];
-        if let Some(slot) = bytes.get_mut(..SLOT_BYTES) {
-            slot.copy_from_slice(&encode_slot(identity, 0, &SyncedPosition::default()));
-        }
+        bytes[..SLOT_BYTES].copy_from_slice(&encode_slot(identity, 0, &SyncedPosition::default()));
         write_durably(path, &bytes).map_err(WatermarkError::File)?;
         Self::open(path)
     }
 
     /// Reads the newer valid slot.
     pub fn open(path: &Path) -> Result<Self, WatermarkError> {
-        let bytes = match read_bounded(path, FILE_BYTES as u64) {
-            Ok(bytes) => bytes,
-            Err(error) if error.is_not_found() => {
-                return Err(WatermarkError::Missing { path: path.to_owned() });
-            }
-            Err(FsError::TooLarge { .. }) => {
-                return Err(WatermarkError::Damaged { path: path.to_owned() });
-            }
-            Err(error) => return Err(WatermarkError::File(error)),
-        };
+        let bytes = read_bounded(path, FILE_BYTES as u64).map_err(|error| match error {
+            _ if error.is_not_found() => WatermarkError::Missing { path: path.to_owned() },
+            FsError::TooLarge { .. } => WatermarkError::Damaged { path: path.to_owned() },
+            _ => WatermarkError::File(error),
+        })?;
         let slots = [decode_slot(&bytes, 0), decode_slot(&bytes, 1)];
         let damaged_slot = slots.iter().position(|slot| matches!(slot, SlotState::Damaged));
-        let newest = slots
-            .iter()
-            .filter_map(|slot| if let SlotState::Valid(content) = slot { Some(content) } else { None })
-            .max_by_key(|content| content.sequence);
-        let Some(&SlotContent { identity, sequence, position }) = newest else {
+        let newest = slots.into_iter().filter_map(SlotState::content).max_by_key(|content| content.sequence);
+        let Some(SlotContent { identity, sequence, position }) = newest else {
             return Err(WatermarkError::Damaged { path: path.to_owned() });
         };
-        let file = OpenOptions::new()
-            .read(true)
-            .write(true)
-            .open(path)
-            .map_err(|source| WatermarkError::Write { path: path.to_owned(), source })?;
+        let file = OpenOptions::new().read(true).write(true).open(path);
+        let file = file.map_err(|source| WatermarkError::Write { path: path.to_owned(), source })?;
         Ok(Self { file, path: path.to_owned(), identity, sequence, position, damaged_slot })
     }
 
@@ -131,21 +115,14 @@ impl Watermark {
         self.position
     }
 
-    /// The slot (0 or 1) that failed its check when the file was opened. The next write to it repairs it.
-    pub fn damaged_slot(&self) -> Option<usize> {
-        self.damaged_slot
-    }
-
     /// Writes `position` into the older slot and syncs it. After an error the file must not be written again: what is on
     /// disk is unknown.
     pub fn write(&mut self, position: SyncedPosition) -> Result<(), WatermarkError> {
         let sequence = self.sequence + 1;
         let offset = (sequence % 2) * SLOT_STRIDE as u64;
         let slot = encode_slot(self.identity, sequence, &position);
-        self.file
-            .write_all_at(&slot, offset)
-            .and_then(|()| self.file.sync_data())
-            .map_err(|source| WatermarkError::Write { path: self.path.clone(), source })?;
+        let written = self.file.write_all_at(&slot, offset).and_then(|()| self.file.sync_data());
+        written.map_err(|source| WatermarkError::Write { path: self.path.clone(), source })?;
         self.sequence = sequence;
         self.position = position;
         Ok(())
@@ -164,6 +141,12 @@ enum SlotState {
     Valid(SlotContent),
 }
 
+impl SlotState {
+    fn content(self) -> Option<SlotContent> {
+        if let Self::Valid(content) = self { Some(content) } else { None }
+    }
+}
+
 fn encode_slot(identity: LogIdentity, sequence: u64, position: &SyncedPosition) -> [u8; SLOT_BYTES] {
     let mut bytes = Vec::with_capacity(SLOT_BYTES);
     bytes.extend_from_slice(&MAGIC);
@@ -171,17 +154,11 @@ fn encode_slot(identity: LogIdentity, sequence: u64, position: &SyncedPosition) 
     bytes.extend_from_slice(&identity.node.get().to_be_bytes());
     bytes.extend_from_slice(&sequence.to_be_bytes());
     let committed = position.vote.is_some_and(|vote| vote.committed);
-    bytes.push(
-        u8::from(position.last.is_some())
-            | u8::from(position.purged.is_some()) << 1
-            | u8::from(position.vote.is_some()) << 2
-            | u8::from(committed) << 3,
-    );
+    let flags = [position.last.is_some(), position.purged.is_some(), position.vote.is_some(), committed];
+    bytes.push((0..).zip(flags).map(|(bit, is_set)| u8::from(is_set) << bit).sum());
     for id in [position.last, position.purged] {
         let id = id.unwrap_or_default();
-        for number in [id.term, id.node, id.index] {
-            bytes.extend_from_slice(&number.to_be_bytes());
-        }
+        bytes.extend([id.term, id.node, id.index].map(u64::to_be_bytes).as_flattened());
     }
     let vote = position.vote.unwrap_or_default();
     bytes.extend_from_slice(&vote.term.to_be_bytes());
@@ -199,49 +176,29 @@ fn decode_slot(file: &[u8], slot: usize) -> SlotState {
     if bytes.iter().all(|byte| *byte == 0) {
         return SlotState::Empty;
     }
-    let content = decode_slot_content(bytes);
     // Only the canonical bytes count: a set bit in the padding, or in an absent field, is damage too.
-    match content {
-        Some(content)
-            if bytes.get(..SLOT_BYTES) == Some(&encode_slot(content.identity, content.sequence, &content.position))
-                && bytes.iter().skip(SLOT_BYTES).all(|byte| *byte == 0)
-                && content.sequence % 2 == slot as u64 =>
-        {
-            SlotState::Valid(content)
-        }
-        _ => SlotState::Damaged,
-    }
+    let content = decode_slot_content(bytes).filter(|content| {
+        bytes.starts_with(&encode_slot(content.identity, content.sequence, &content.position))
+            && bytes.iter().skip(SLOT_BYTES).all(|byte| *byte == 0)
+            && content.sequence % 2 == slot as u64
+    });
+    content.map_or(SlotState::Damaged, SlotState::Valid)
 }
 
 /// For `plantao_node::fuzzing`: decodes both slots of a file, and encodes the valid ones again.
 pub fn reencode_watermark(file: &[u8]) -> [Option<Vec<u8>>; 2] {
-    [0, 1].map(|slot| match decode_slot(file, slot) {
-        SlotState::Valid(content) => Some(encode_slot(content.identity, content.sequence, &content.position).to_vec()),
-        SlotState::Empty | SlotState::Damaged => None,
-    })
+    let contents = [0, 1].map(|slot| decode_slot(file, slot).content());
+    contents.map(|content| content.map(|slot| encode_slot(slot.identity, slot.sequence, &slot.position).to_vec()))
 }
 
-fn decode_slot_content(mut bytes: &[u8]) -> Option<SlotContent> {
-    fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
-        let (head, rest) = bytes.split_first_chunk::<N>()?;
-        *bytes = rest;
-        Some(*head)
-    }
-    fn take_u64(bytes: &mut &[u8]) -> Option<u64> {
-        take::<8>(bytes).map(u64::from_be_bytes)
-    }
-    fn entry(bytes: &mut &[u8]) -> Option<EntryId> {
-        Some(EntryId { term: take_u64(bytes)?, node: take_u64(bytes)?, index: take_u64(bytes)? })
-    }
-    let bytes = &mut bytes;
-    if take::<8>(bytes)? != MAGIC {
-        return None;
-    }
-    let identity = LogIdentity { cluster: ClusterId::from_bytes(take::<16>(bytes)?), node: NodeId(take_u64(bytes)?) };
-    let sequence = take_u64(bytes)?;
-    let [flags] = take::<1>(bytes)?;
-    let (last, purged) = (entry(bytes)?, entry(bytes)?);
-    let vote = StoredVote { term: take_u64(bytes)?, node: take_u64(bytes)?, committed: flags & 8 != 0 };
+fn decode_slot_content(bytes: &[u8]) -> Option<SlotContent> {
+    let mut reader = FieldReader { rest: bytes.strip_prefix(&MAGIC)? };
+    let cluster = ClusterId::from_bytes(reader.take_array()?);
+    let identity = LogIdentity { cluster, node: NodeId(reader.take_u64()?) };
+    let sequence = reader.take_u64()?;
+    let [flags] = reader.take_array()?;
+    let (last, purged) = (reader.take_entry_id()?, reader.take_entry_id()?);
+    let vote = StoredVote { term: reader.take_u64()?, node: reader.take_u64()?, committed: flags & 8 != 0 };
     let position = SyncedPosition {
         last: (flags & 1 != 0).then_some(last),
         purged: (flags & 2 != 0).then_some(purged),
@@ -277,7 +234,7 @@ mod tests {
         for index in 1..12 {
             watermark.write(position(index)).unwrap();
             let read = Watermark::open(&path).unwrap();
-            assert_eq!((read.position(), read.identity(), read.damaged_slot()), (position(index), identity(), None));
+            assert_eq!((read.position(), read.identity(), read.damaged_slot), (position(index), identity(), None));
         }
         assert!(matches!(Watermark::create(&path, identity()), Err(WatermarkError::Exists { .. })));
     }
@@ -299,7 +256,7 @@ mod tests {
                 let read = Watermark::open(&path).unwrap();
                 let expected = if older_slot.contains(&byte) { position(9) } else { position(8) };
                 assert_eq!(read.position(), expected, "byte {byte} bit {bit}");
-                assert!(read.damaged_slot().is_some());
+                assert!(read.damaged_slot.is_some());
             }
         }
         let mut both = bytes.clone();
@@ -337,9 +294,9 @@ mod tests {
         bytes[20] ^= 0x40;
         fs::write(&path, &bytes).unwrap();
         let mut watermark = Watermark::open(&path).unwrap();
-        assert_eq!(watermark.damaged_slot(), Some(0));
+        assert_eq!(watermark.damaged_slot, Some(0));
         watermark.write(position(4)).unwrap();
         let read = Watermark::open(&path).unwrap();
-        assert_eq!((read.position(), read.damaged_slot()), (position(4), None));
+        assert_eq!((read.position(), read.damaged_slot), (position(4), None));
     }
 }

@@ -19,16 +19,19 @@ use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::sync_channel;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::{Arc, PoisonError, RwLock};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use parking_lot::{Condvar, Mutex, MutexGuard};
+use tokio::sync::mpsc::Permit;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
 
 use super::engine::{FlushCallback, LogEngine};
 use super::memory_log::MemoryLog;
 use super::record::EntryRun;
-use super::{EntryId, LogEntry, StoredVote, WalError};
+use super::{EntryId, LogEntry, StoredVote, WalError, WalState};
+use crate::storage::log::SyncCallback;
 use crate::storage::wal::payload_cipher::PayloadCipher;
 use crate::storage::wal::watermark::{SyncedPosition, Watermark};
 
@@ -41,16 +44,12 @@ const RECORD_OVERHEAD_BYTES_MAX: usize = 192;
 
 thread_local! {
     /// True while callbacks run. A callback may drop the log's last handle, and the log's threads must not join each other.
-    static IN_CALLBACK: Cell<bool> = const { Cell::new(false) };
-}
-
-/// Whether this thread is in a callback of the log.
-pub(super) fn is_in_callback() -> bool {
-    IN_CALLBACK.get()
+    pub(super) static IN_CALLBACK: Cell<bool> = const { Cell::new(false) };
 }
 
 /// The state that the callers' threads, the writer and the engine's thread share.
 pub(super) struct WalShared {
+    /// A panic under this lock is recorded as a failure of the writer, and readers get that error.
     pub(super) memory_log: Mutex<MemoryLog>,
     /// `None` once the log is closed.
     pub(super) engine: RwLock<Option<LogEngine>>,
@@ -63,11 +62,6 @@ pub(super) struct WalShared {
 }
 
 impl WalShared {
-    pub(super) fn memory_log(&self) -> MutexGuard<'_, MemoryLog> {
-        // A panic under this lock is recorded as a failure of the writer, and readers get that error.
-        self.memory_log.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(super) fn check_not_failed(&self) -> Result<(), WalError> {
         self.failure.borrow().clone().map_or(Ok(()), Err)
     }
@@ -79,7 +73,7 @@ impl WalShared {
 
     /// Writes and syncs the commit index. Every sync includes it, so this extra sync is needed only when the log goes idle.
     fn sync_commit_index(&self) -> Result<(), WalError> {
-        let Some(committed) = self.memory_log().state().committed else { return Ok(()) };
+        let committed @ Some(_) = self.memory_log.lock().state.committed else { return Ok(()) };
         let receiver = self.with_engine(|engine| {
             if !engine.save_commit_index(committed)? {
                 return Ok(None);
@@ -94,12 +88,7 @@ impl WalShared {
 
     /// Submits a job that is already in the memory log. A small append that cannot block is written on this thread if no other
     /// job is in progress; any other job is queued. The memory log stays locked until no later job can overtake this one.
-    pub(super) fn submit_job(
-        self: &Arc<Self>,
-        memory_log: MutexGuard<'_, MemoryLog>,
-        job: WalJob,
-        queue: mpsc::Permit<'_, WalJob>,
-    ) {
+    pub(super) fn submit_job(self: &Arc<Self>, memory_log: MutexGuard<MemoryLog>, job: WalJob, queue: Permit<WalJob>) {
         let is_alone = self.unfinished_jobs.fetch_add(1, Ordering::Relaxed) == 0;
         let entries = match &job {
             WalJob::Append { entries, .. } if is_alone => entries,
@@ -111,7 +100,7 @@ impl WalShared {
         else {
             return queue.send(job);
         };
-        let committed = memory_log.state().committed;
+        let committed = memory_log.state.committed;
         // The engine's lock now keeps later jobs behind this one.
         drop(memory_log);
         self.append_inline(engine, job, committed);
@@ -120,11 +109,8 @@ impl WalShared {
     /// Writes an append job and the commit index on the caller's thread, and starts their sync.
     fn append_inline(self: &Arc<Self>, engine: &mut LogEngine, job: WalJob, committed: Option<EntryId>) {
         let entries = job.entries().unwrap_or_default();
-        let write_result = match committed {
-            Some(id) => engine.save_commit_index(id).map(drop),
-            None => Ok(()),
-        };
-        let write_result = write_result.and_then(|()| engine.append(EntryRun::encrypt(entries, &*self.cipher)));
+        let saved = engine.save_commit_index(committed);
+        let write_result = saved.and_then(|_| engine.append(EntryRun::encrypt(entries, &*self.cipher)));
         let mut group = SyncGroup::default();
         group.add_job(job);
         match write_result {
@@ -140,8 +126,8 @@ impl WalShared {
         group: SyncGroup,
         then: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) {
-        let state = engine.state();
-        let position = SyncedPosition { last: state.last, purged: state.purged, vote: state.vote };
+        let WalState { last, purged, vote, .. } = engine.state();
+        let position = SyncedPosition { last, purged, vote };
         let shared = Arc::clone(self);
         let synced = FlushCallback::new(move |outcome| {
             then(shared.complete_sync_group(group, outcome.map(|()| position).map_err(io_failure)))
@@ -160,13 +146,11 @@ impl WalShared {
                 self.watermark_writer.write_pending()?;
             }
             if let Some(AppendEndIndex { truncation_count, end }) = group.last_append {
-                self.memory_log().mark_synced(truncation_count, end);
+                self.memory_log.lock().mark_synced(truncation_count, end);
             }
             Ok(())
         });
-        if let Err(error) = &outcome {
-            self.poison(error);
-        }
+        let outcome = outcome.inspect_err(|error| self.poison(error));
         self.unfinished_jobs.fetch_sub(group.jobs, Ordering::Relaxed);
         let was_in_callback = IN_CALLBACK.replace(true);
         for (completion, _permit) in group.waiting {
@@ -189,11 +173,9 @@ impl WalShared {
     }
 }
 
-type Callback = Box<dyn FnOnce(Result<(), WalError>) + Send>;
-
 /// A callback that is called once with the result, or with [`WalError::Closed`] if it is dropped first.
 pub(super) struct JobCompletion {
-    callback: Option<Callback>,
+    callback: Option<SyncCallback>,
 }
 
 impl JobCompletion {
@@ -260,13 +242,9 @@ impl WatermarkWriter {
         Self { file: Mutex::new(watermark), pending: Mutex::new(pending), wake: Condvar::new() }
     }
 
-    fn lock_pending(&self) -> MutexGuard<'_, PendingWatermark> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records the log's synced position, which the watermark's thread will write soon.
     fn record_synced_position(&self, position: SyncedPosition) {
-        let mut pending = self.lock_pending();
+        let mut pending = self.pending.lock();
         if pending.position != position {
             pending.position = position;
             // Wake the thread only at the first change. It then waits for its timer, because a wake-up per sync costs more than
@@ -293,12 +271,12 @@ impl WatermarkWriter {
     }
 
     fn update_and_write(&self, update: impl FnOnce(&mut PendingWatermark)) -> Result<(), WalError> {
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        let (position, is_dirty) = {
-            let mut pending = self.lock_pending();
-            update(&mut pending);
-            (pending.position, std::mem::take(&mut pending.is_dirty))
-        };
+        let mut file = self.file.lock();
+        let mut pending = self.pending.lock();
+        update(&mut pending);
+        let position = pending.position;
+        let is_dirty = std::mem::take(&mut pending.is_dirty);
+        drop(pending);
         if is_dirty {
             file.write(position).map_err(|error| WalError::Watermark { source: Arc::new(error) })?;
         }
@@ -306,7 +284,7 @@ impl WatermarkWriter {
     }
 
     fn close(&self) {
-        self.lock_pending().is_closing = true;
+        self.pending.lock().is_closing = true;
         self.wake.notify_one();
     }
 
@@ -316,19 +294,16 @@ impl WatermarkWriter {
         // commit index.
         let mut awaits_commit = true;
         loop {
-            let pending = self.lock_pending();
-            let pending =
-                self.wake.wait_while(pending, |pending| !pending.is_dirty && !pending.is_closing && !awaits_commit);
-            let pending = pending.unwrap_or_else(PoisonError::into_inner);
+            let mut pending = self.pending.lock();
+            self.wake.wait_while(&mut pending, |pending| !pending.is_dirty && !pending.is_closing && !awaits_commit);
             // Further changes during the interval share one write.
-            let pending = self.wake.wait_timeout_while(pending, interval, |pending| !pending.is_closing);
-            let (pending, _) = pending.unwrap_or_else(PoisonError::into_inner);
+            self.wake.wait_while_for(&mut pending, |pending| !pending.is_closing, interval);
             let is_closing = pending.is_closing;
             drop(pending);
             if is_closing || shared.check_not_failed().is_err() {
                 return;
             }
-            let state = shared.memory_log().state();
+            let state = shared.memory_log.lock().state;
             awaits_commit = state.committed.map(|id| id.index) < state.last.map(|id| id.index);
             if let Err(error) = self.write_pending().and_then(|()| shared.sync_commit_index()) {
                 shared.poison(&error);
@@ -340,32 +315,24 @@ impl WatermarkWriter {
 
 /// The thread that takes jobs from the queue, writes them in groups, and syncs each group once.
 pub(super) struct LogWriter {
-    shared: Arc<WalShared>,
-    jobs: mpsc::Receiver<WalJob>,
+    pub(super) shared: Arc<WalShared>,
+    pub(super) jobs: mpsc::Receiver<WalJob>,
 }
 
 impl LogWriter {
     /// Starts the writer thread and the watermark's thread, and returns the writer's handle. The writer releases the directory
     /// and ends after a `Close`, or when all senders of the queue are dropped.
-    pub(super) fn spawn(
-        shared: Arc<WalShared>,
-        jobs: mpsc::Receiver<WalJob>,
-        watermark_interval: Duration,
-    ) -> io::Result<JoinHandle<()>> {
-        let watermark_thread = {
-            let shared = Arc::clone(&shared);
-            std::thread::Builder::new()
-                .name("raft-log-mark".to_owned())
-                .spawn(move || shared.watermark_writer.run_watermark_thread(watermark_interval, &shared))?
-        };
-        let mut writer = Self { shared, jobs };
-        std::thread::Builder::new().name("raft-log-write".to_owned()).spawn(move || writer.run(watermark_thread))
+    pub(super) fn spawn(mut self, watermark_interval: Duration) -> io::Result<JoinHandle<()>> {
+        let shared = Arc::clone(&self.shared);
+        let write_watermark = move || shared.watermark_writer.run_watermark_thread(watermark_interval, &shared);
+        let watermark_thread = std::thread::Builder::new().name("raft-log-mark".to_owned()).spawn(write_watermark)?;
+        std::thread::Builder::new().name("raft-log-write".to_owned()).spawn(move || self.run(watermark_thread))
     }
 
     fn run(&mut self, watermark_thread: JoinHandle<()>) {
         // Encryption is another module's code. If it panics, the waiting callers must get an error.
         let close = catch_unwind(AssertUnwindSafe(|| self.serve_jobs())).unwrap_or_else(|_| {
-            self.shared.poison(&WalError::Failed { source: Arc::new(io::Error::other("the writer panicked")) });
+            self.shared.poison(&io_failure(io::Error::other("the writer panicked")));
             None
         });
         self.jobs.close();
@@ -374,9 +341,7 @@ impl LogWriter {
             tracing::error!("the watermark's thread panicked");
         }
         let closed = self.shared.check_not_failed().and_then(|()| self.shared.watermark_writer.write_pending());
-        if let Err(error) = &closed {
-            self.shared.poison(error);
-        }
+        let closed = closed.inspect_err(|error| self.shared.poison(error));
         let engine = self.shared.engine.write().unwrap_or_else(PoisonError::into_inner).take();
         // Joins the engine's thread and releases its lock on the directory.
         drop(engine);
@@ -392,12 +357,7 @@ impl LogWriter {
     fn serve_jobs(&mut self) -> Option<JobCompletion> {
         loop {
             let mut batch = vec![self.jobs.blocking_recv()?];
-            while batch.len() < JOBS_PER_SYNC_MAX {
-                match self.jobs.try_recv() {
-                    Ok(job) => batch.push(job),
-                    Err(_) => break,
-                }
-            }
+            batch.extend(std::iter::from_fn(|| self.jobs.try_recv().ok()).take(JOBS_PER_SYNC_MAX - 1));
             let write_result = self.shared.check_not_failed().and_then(|()| {
                 let mut parts = batch.chunk_by(|job, next| job.entries().is_some() && next.entries().is_some());
                 parts.try_for_each(|jobs| self.write_jobs(jobs))
@@ -441,12 +401,10 @@ impl LogWriter {
     /// Syncs once for the whole group, and waits for the result. Jobs that arrive meanwhile share the next sync.
     fn sync_and_wait(&self, group: SyncGroup) -> Result<(), WalError> {
         // The commit index is only a hint, so it joins this sync instead of causing a sync or a wake-up of its own.
-        let committed = self.shared.memory_log().state().committed;
+        let committed = self.shared.memory_log.lock().state.committed;
         let (sender, outcome) = sync_channel(1);
         self.shared.with_engine(|engine| {
-            if let Some(id) = committed {
-                engine.save_commit_index(id)?;
-            }
+            engine.save_commit_index(committed)?;
             self.shared.start_sync(engine, group, move |outcome| drop(sender.send(outcome)));
             Ok(())
         })?;
@@ -478,10 +436,9 @@ impl SyncGroup {
         self.jobs += usize::from(!matches!(job, WalJob::Close { .. }));
         match job {
             WalJob::Append { entries, truncation_count, permit, completion } => {
-                self.last_append = entries
-                    .last()
-                    .map(|last| AppendEndIndex { truncation_count, end: last.id.index + 1 })
-                    .or(self.last_append);
+                if let Some(last) = entries.last() {
+                    self.last_append = Some(AppendEndIndex { truncation_count, end: last.id.index + 1 });
+                }
                 self.waiting.push((completion, Some(permit)));
             }
             WalJob::Vote { completion, .. } => {

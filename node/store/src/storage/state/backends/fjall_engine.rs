@@ -39,31 +39,9 @@ const FILES_MAX: usize = 256;
 const OLD_LAYOUT_TREE: &str = "rows";
 
 pub(crate) struct FjallEngine {
-    trees: KeyRangeTrees,
+    /// The trees in key order, each with the lowest first byte of its keys.
+    trees: Vec<(u8, Keyspace)>,
     database: Database,
-}
-
-/// The trees in key order, each with the lowest first byte of its keys.
-#[derive(Clone)]
-struct KeyRangeTrees {
-    by_first_byte: Arc<[(u8, Keyspace)]>,
-}
-
-impl KeyRangeTrees {
-    /// The tree of a key.
-    fn tree_for(&self, key: &[u8]) -> &Keyspace {
-        let first = key.first().copied().unwrap_or_default();
-        let end = self.by_first_byte.partition_point(|(from, _)| *from <= first);
-        let (_, tree) = &self.by_first_byte[end.saturating_sub(1)];
-        tree
-    }
-
-    /// The trees that a range touches.
-    fn trees_in_range(&self, from: &[u8], to: &[u8]) -> &[(u8, Keyspace)] {
-        let first = self.by_first_byte.partition_point(|(start, _)| [*start].as_slice() <= from).saturating_sub(1);
-        let end = self.by_first_byte.partition_point(|(start, _)| [*start].as_slice() < to).max(first);
-        &self.by_first_byte[first..end]
-    }
 }
 
 impl FjallEngine {
@@ -94,7 +72,7 @@ impl FjallEngine {
         let tree = |from: &u8| Ok((*from, database.keyspace(&format!("rows-{from:02x}"), options)?));
         let trees = TREE_RANGE_STARTS.iter().map(tree).collect::<fjall::Result<_>>().map_err(EngineError::fault)?;
         sync_tree_directories(dir)?;
-        Ok(Self { trees: KeyRangeTrees { by_first_byte: trees }, database })
+        Ok(Self { trees, database })
     }
 
     /// The rows with `from <= key < to`.
@@ -104,7 +82,7 @@ impl FjallEngine {
         to: &'a [u8],
         order: Order,
     ) -> impl Iterator<Item = Result<fjall::KvPair, EngineError>> + 'a {
-        let mut rows = self.trees.trees_in_range(from, to).iter().flat_map(move |(_, tree)| tree.range(from..to));
+        let mut rows = self.trees_in_range(from, to).iter().flat_map(move |(_, tree)| tree.range(from..to));
         let ordered = std::iter::from_fn(move || match order {
             Order::Ascending => rows.next(),
             Order::Descending => rows.next_back(),
@@ -112,14 +90,28 @@ impl FjallEngine {
         ordered.map(|guard| guard.into_inner().map_err(EngineError::fault))
     }
 
+    /// The tree of a key.
+    fn tree_for(&self, key: &[u8]) -> &Keyspace {
+        let first = key.first().copied().unwrap_or_default();
+        let end = self.trees.partition_point(|(from, _)| *from <= first);
+        let (_, tree) = &self.trees[end.saturating_sub(1)];
+        tree
+    }
+
+    /// The trees that a range touches.
+    fn trees_in_range(&self, from: &[u8], to: &[u8]) -> &[(u8, Keyspace)] {
+        let first = self.trees.partition_point(|(start, _)| [*start].as_slice() <= from).saturating_sub(1);
+        let end = self.trees.partition_point(|(start, _)| [*start].as_slice() < to).max(first);
+        &self.trees[first..end]
+    }
+
     /// Makes one durable table in each tree that the rows belong to.
     fn write_tables(&self, mut rows: RawBatch) -> fjall::Result<()> {
         rows.sort_by(|(left, _), (right, _)| left.cmp(right));
-        for tree_rows in
-            rows.chunk_by(|(left, _), (right, _)| std::ptr::eq(self.trees.tree_for(left), self.trees.tree_for(right)))
+        for tree_rows in rows.chunk_by(|(left, _), (right, _)| std::ptr::eq(self.tree_for(left), self.tree_for(right)))
         {
             let (first_key, _) = &tree_rows[0];
-            let mut table = self.trees.tree_for(first_key).start_ingestion()?;
+            let mut table = self.tree_for(first_key).start_ingestion()?;
             for (key, value) in tree_rows {
                 if let Some(value) = value {
                     table.write(key, value)?;
@@ -144,7 +136,7 @@ fn sync_tree_directories(dir: &Path) -> Result<(), EngineError> {
 
 impl RawRowView for FjallEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-        Ok(self.trees.tree_for(key).get(key).map_err(EngineError::fault)?.map(|value| value.to_vec()))
+        Ok(self.tree_for(key).get(key).map_err(EngineError::fault)?.map(|value| value.to_vec()))
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
@@ -162,7 +154,7 @@ impl Engine for FjallEngine {
     fn write(&self, batch: RawBatch) -> Result<(), EngineError> {
         let mut write = self.database.batch();
         for (key, value) in batch {
-            let tree = self.trees.tree_for(&key);
+            let tree = self.tree_for(&key);
             match value {
                 Some(value) => write.insert(tree, key, value),
                 None => write.remove(tree, key),

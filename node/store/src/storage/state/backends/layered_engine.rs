@@ -121,13 +121,8 @@ impl Engine for LayeredEngine {
 /// Returns the disk space that a file or a whole directory tree uses.
 pub fn disk_usage_bytes(path: &Path) -> u64 {
     let entry_bytes = path.symlink_metadata().map_or(0, |metadata| metadata.blocks() * 512);
-    entry_bytes
-        + std::fs::read_dir(path)
-            .into_iter()
-            .flatten()
-            .flatten()
-            .map(|entry| disk_usage_bytes(&entry.path()))
-            .sum::<u64>()
+    let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
+    entry_bytes + entries.map(|entry| disk_usage_bytes(&entry.path())).sum::<u64>()
 }
 
 #[cfg(test)]

@@ -29,24 +29,23 @@ use super::undo_buffer::{UNDO_BUFFER_BYTES_MAX, UndoBuffer};
 use super::window_cache::KeyWindowCache;
 use super::write_buffer::WriteBuffer;
 use super::{
-    EngineKind, EntryId, Error, FrozenView, MEMBERSHIP_BYTES_MAX, NotVerified, RowSource, RowsVerification, StateBatch,
-    StateMeta, StateStore, digest, instance, rows,
+    EntryId, Error, FrozenView, MEMBERSHIP_BYTES_MAX, NotVerified, RowSource, RowsVerification, StateBatch, StateMeta,
+    StateOptions, StateStore, digest, instance,
 };
 use crate::storage::fs::write_durably;
 use crate::storage::keyspaces::META_PREFIX;
 use crate::storage::state::checkpoint::{CheckpointFile, CheckpointRecord};
-use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::threads::Parallelism;
-use parking_lot::{RwLock, RwLockReadGuard};
+use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use plantao_node_base::work::run_possibly_blocking;
 use plantao_node_types::View;
 use plantao_node_types::planted::{Bug, planted};
 use plantao_node_types::schema::RowSchema;
 use plantao_node_types::view::Row;
 use std::collections::{BTreeSet, VecDeque};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 /// If this file exists, the next start rebuilds the state, even if a scan would find nothing wrong.
@@ -73,20 +72,18 @@ impl StoreHealth {
 
     fn check_history(&self) -> Result<(), Error> {
         if self.history_check.is_pending() {
-            self.poison_if_fatal(run_possibly_blocking(|| self.history_check.run_to_end()))
-        } else {
-            Ok(())
+            self.poison_if_fatal(run_possibly_blocking(|| self.history_check.run_to_end()))?;
         }
+        Ok(())
     }
 
     /// Returns `result` unchanged, and poisons the store if it is a fatal error.
     fn poison_if_fatal<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
-        if let Err(error) = &result
-            && error.is_fatal()
-        {
-            self.mark_poisoned(error);
-        }
-        result
+        result.inspect_err(|error| {
+            if error.is_fatal() {
+                self.mark_poisoned(error);
+            }
+        })
     }
 
     /// Stops the store. If the first fault is a panic or a damaged row, the next start also rebuilds the state.
@@ -113,13 +110,8 @@ struct LiveState {
 
 impl LiveState {
     fn new(instance: Arc<EngineInstance>, meta: StateMeta) -> Self {
-        Self {
-            instance,
-            meta: Arc::new(meta),
-            write_buffer: WriteBuffer::default(),
-            views: Vec::new(),
-            keys_to_recopy: None,
-        }
+        let meta = Arc::new(meta);
+        Self { instance, meta, write_buffer: WriteBuffer::default(), views: Vec::new(), keys_to_recopy: None }
     }
 }
 
@@ -137,20 +129,10 @@ struct PreparedBatch {
     has_membership: bool,
 }
 
-/// An open engine, the meta that its rows must match, and the state of their verification.
-pub(crate) struct OpenedEngine {
-    pub(crate) instance: Arc<EngineInstance>,
-    pub(crate) meta: StateMeta,
-    pub(crate) verification: RowsVerification,
-}
-
 /// The [`StateStore`] on top of an engine.
 pub(crate) struct EncryptedState {
-    dir: PathBuf,
-    kind: EngineKind,
-    cipher: Arc<dyn RowCipher>,
-    schema: &'static RowSchema,
-    open_engine: EngineOpener,
+    options: StateOptions,
+    engines: EngineOpener,
     health: Arc<StoreHealth>,
     /// Held while the next directory is filled, by an installation or a rewrite.
     generation_lock: Mutex<()>,
@@ -174,25 +156,21 @@ pub(crate) struct EncryptedState {
 impl EncryptedState {
     /// Wraps an engine whose rows must match `meta`. The store is usable once its rows are verified.
     pub(crate) fn new(
-        dir: &Path,
-        kind: EngineKind,
-        cipher: Arc<dyn RowCipher>,
-        schema: &'static RowSchema,
-        open_engine: EngineOpener,
+        options: &StateOptions,
+        engines: EngineOpener,
         checkpoint_file: CheckpointFile,
-        OpenedEngine { instance, meta, verification }: OpenedEngine,
+        instance: Arc<EngineInstance>,
+        meta: StateMeta,
+        verification: RowsVerification,
     ) -> Self {
         Self {
-            dir: dir.to_owned(),
-            kind,
-            cipher,
-            schema,
-            open_engine,
+            options: options.clone(),
+            engines,
             health: Arc::new(StoreHealth {
                 is_poisoned: AtomicBool::new(false),
-                distrust_marker: dir.join(DISTRUST_FILE),
+                distrust_marker: options.dir.join(DISTRUST_FILE),
                 verification,
-                history_check: HistoryCheck::new(schema),
+                history_check: HistoryCheck::new(options.schema),
             }),
             generation_lock: Mutex::default(),
             checkpoint_lock: Mutex::default(),
@@ -202,7 +180,7 @@ impl EncryptedState {
             live: Arc::new(RwLock::new(LiveState::new(instance, meta))),
             is_write_slow: AtomicBool::new(false),
             cache: RowCache::new(),
-            windows: KeyWindowCache::new(schema.window_prefix_len),
+            windows: KeyWindowCache::new(options.schema.window_prefix_len),
         }
     }
 
@@ -218,10 +196,6 @@ impl EncryptedState {
             self.is_write_slow.store(false, Ordering::Relaxed);
             live
         })
-    }
-
-    fn publish_meta(&self, meta: &Arc<StateMeta>) {
-        *self.published_meta.lock().unwrap_or_else(PoisonError::into_inner) = Arc::clone(meta);
     }
 
     fn current_engine_instance(&self) -> Arc<EngineInstance> {
@@ -257,7 +231,7 @@ impl EncryptedState {
         };
         let mut changes = Vec::with_capacity(batch.changes.len());
         for (key, value) in batch.changes {
-            let old = if value.is_some() && (self.schema.is_never_overwritten)(&key) {
+            let old = if value.is_some() && (self.options.schema.is_never_overwritten)(&key) {
                 None
             } else {
                 self.read_current_value(live, &key)?
@@ -286,12 +260,12 @@ impl EncryptedState {
             return Ok(value);
         }
         // A row cannot exist without its owner. This saves the lookups of all index rows of a new owner.
-        if let Some(owner) = (self.schema.owner_key)(key)
+        if let Some(owner) = (self.options.schema.owner_key)(key)
             && let MemoryLookup::Hit(None) = self.look_up_in_memory(live, &owner)
         {
             return Ok(None);
         }
-        rows::get_row(live.instance.engine(), &*self.cipher, key)
+        live.instance.rows().get_row(key)
     }
 
     /// Looks up a row in the write buffer, which has the newest values, and then in the cache.
@@ -308,7 +282,7 @@ impl EncryptedState {
         let mut live = self.live.write();
         live.views.retain(|view| view.strong_count() > 0);
         for view in live.views.iter().filter_map(Weak::upgrade) {
-            let mut view = view.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut view = view.lock();
             changes.iter().for_each(|RowChange { key, old, .. }| view.save_old_value(key, old.as_deref()));
         }
         if !planted(Bug::WindowCacheStale) {
@@ -322,7 +296,7 @@ impl EncryptedState {
         }
         live.write_buffer.mark_meta_changed(has_membership);
         live.meta = Arc::new(next);
-        self.publish_meta(&live.meta);
+        *self.published_meta.lock() = Arc::clone(&live.meta);
         live.write_buffer.bytes() >= live.instance.engine().write_buffer_bytes_max()
     }
 
@@ -333,12 +307,10 @@ impl EncryptedState {
             if !live.write_buffer.needs_flush() {
                 return Ok(());
             }
-            self.health.poison_if_fatal(live.write_buffer.encrypt_batch(
-                live.instance.engine(),
-                &*self.cipher,
-                &live.meta,
-                &mut live.instance.checksum(),
-            ))?
+            let LiveState { instance, meta, write_buffer, .. } = &*live;
+            let cipher = &*self.options.cipher;
+            let writes = write_buffer.encrypt_batch(instance.engine(), cipher, meta, &mut instance.checksum.lock());
+            self.health.poison_if_fatal(writes)?
         };
         let mut live = self.live.write();
         let LiveState { instance, write_buffer, .. } = &mut *live;
@@ -357,46 +329,37 @@ impl EncryptedState {
     }
 
     fn replace_all_rows(&self, meta: &StateMeta, source: &mut dyn RowSource) -> Result<(), Error> {
-        let _generation_guard = self.generation_lock.lock().unwrap_or_else(PoisonError::into_inner);
-        let _apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let _generation_guard = self.generation_lock.lock();
+        let _apply_guard = self.apply_lock.lock();
         let (_, current) = self.instance_and_meta();
-        let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
-        if index(&current) > index(meta) {
-            return Err(Error::OutOfOrder {
-                applied: index(&current).unwrap_or_default(),
-                offered: index(meta).unwrap_or_default(),
-            });
+        let [applied, offered] = [&*current, meta].map(|meta| meta.applied.map(|entry| entry.index));
+        if let Some(applied) = applied.filter(|applied| Some(*applied) > offered) {
+            return Err(Error::OutOfOrder { applied, offered: offered.unwrap_or_default() });
         }
-        let (generation, dir) = self.next_generation();
+        let generation = self.next_generation();
         // A failure while filling the new directory leaves the old rows untouched, so it does not poison the store.
-        let instance = self.create_engine(dir)?.fill_from_rows(&*self.cipher, meta, source, Parallelism::Several)?;
-        self.switch_generation(generation, instance, meta)
+        let empty = EngineInstance::create(&self.engines, &self.options, generation)?;
+        self.switch_generation(generation, empty.fill(meta, source, Parallelism::Several)?, meta)
     }
 
-    fn create_engine(&self, dir: PathBuf) -> Result<EngineInstance, Error> {
-        EngineInstance::create(&self.open_engine, self.kind, dir, &*self.cipher, self.schema)
-    }
-
-    /// Returns the number and the path of the next engine directory. The caller holds `generation_lock`.
-    fn next_generation(&self) -> (u64, PathBuf) {
-        let current = self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner).record().generation;
-        let next = current.saturating_add(1);
-        (next, instance::generation_dir(&self.dir, next))
+    /// Returns the number of the next engine directory. The caller holds `generation_lock`.
+    fn next_generation(&self) -> u64 {
+        self.checkpoint_file.lock().record.generation.saturating_add(1)
     }
 
     /// Switches the state to a new directory that is already synced. The caller holds `generation_lock` and `apply_lock`.
     fn switch_generation(&self, generation: u64, instance: EngineInstance, meta: &StateMeta) -> Result<(), Error> {
         // This write is the commit point: a start before it opens the old directory, and a start after it the new one.
-        let mut checkpoint_file = self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner);
-        let record =
-            CheckpointRecord { engine: self.kind, generation, meta: meta.clone(), ..checkpoint_file.record().clone() };
+        let mut checkpoint_file = self.checkpoint_file.lock();
+        let engine = self.options.engine;
+        let record = CheckpointRecord { engine, generation, meta: meta.clone(), ..checkpoint_file.record.clone() };
         self.health.poison_if_fatal(checkpoint_file.write(record).map_err(Error::File))?;
         let next = LiveState::new(Arc::new(instance), meta.clone());
         let previous = {
             let mut live = self.live.write();
             self.cache.clear();
             self.windows.clear();
-            self.publish_meta(&next.meta);
+            *self.published_meta.lock() = Arc::clone(&next.meta);
             std::mem::replace(&mut *live, next)
         };
         previous.instance.mark_for_removal();
@@ -408,24 +371,27 @@ impl StateStore for EncryptedState {
     fn apply(&self, batch: StateBatch) -> Result<(), Error> {
         self.health.check_usable()?;
         // The history check sums the stored history rows, so none may be deleted before it has ended.
-        if batch.changes.iter().any(|(key, value)| value.is_none() && self.schema.is_history(key)) {
+        if batch.changes.iter().any(|(key, value)| value.is_none() && self.options.schema.is_history(key)) {
             self.check_history()?;
         }
-        let _apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let _apply_guard = self.apply_lock.lock();
         let index = batch.applied.index;
         let prepared = self.prepare_batch(&self.live.read(), batch);
         let mut prepared = self.health.poison_if_fatal(prepared)?;
-        tear_batch_if_planted(index, &mut prepared.changes);
+        // This planted bug drops the last change of some batches.
+        if planted(Bug::BatchTorn) && index.is_multiple_of(64) {
+            prepared.changes.pop();
+        }
         let is_full = self.buffer_batch(prepared);
         if is_full { self.flush_write_buffer() } else { Ok(()) }
     }
 
     fn meta(&self) -> Arc<StateMeta> {
-        Arc::clone(&self.published_meta.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.published_meta.lock())
     }
 
     fn schema(&self) -> &'static RowSchema {
-        self.schema
+        self.options.schema
     }
 
     fn verification(&self) -> RowsVerification {
@@ -444,40 +410,36 @@ impl StateStore for EncryptedState {
 
     fn checkpoint(&self) -> Result<Arc<StateMeta>, Error> {
         self.health.check_usable()?;
-        let _checkpoint_guard = self.checkpoint_lock.lock().unwrap_or_else(PoisonError::into_inner);
-        let apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut checkpoint_file = self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner);
+        let _checkpoint_guard = self.checkpoint_lock.lock();
+        let apply_guard = self.apply_lock.lock();
+        let mut checkpoint_file = self.checkpoint_file.lock();
         self.flush_write_buffer()?;
         let (instance, meta) = self.instance_and_meta();
         drop(apply_guard);
         if !planted(Bug::CheckpointUnsynced) {
-            self.health.poison_if_fatal(catch_panic("sync", || instance.engine().sync()))?;
+            self.health.poison_if_fatal(instance.sync())?;
         }
-        let record = CheckpointRecord { meta: (*meta).clone(), ..checkpoint_file.record().clone() };
+        let record = CheckpointRecord { meta: (*meta).clone(), ..checkpoint_file.record.clone() };
         self.health.poison_if_fatal(checkpoint_file.write(record).map_err(Error::File))?;
         Ok(meta)
     }
 
     fn last_checkpoint(&self) -> Option<EntryId> {
-        run_possibly_blocking(|| {
-            self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner).record().meta.applied
-        })
+        run_possibly_blocking(|| self.checkpoint_file.lock().record.meta.applied)
     }
 
     fn freeze(&self) -> Result<Box<dyn FrozenView>, Error> {
         self.health.check_usable()?;
         // Block applies until the view is registered, or its undo buffer would miss a change.
-        let _apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let _apply_guard = self.apply_lock.lock();
         self.flush_write_buffer()?;
         let (instance, meta) = self.instance_and_meta();
-        let undo_buffer =
-            self.health.poison_if_fatal(UndoBuffer::begin(instance.engine(), &*self.cipher, UNDO_BUFFER_BYTES_MAX))?;
+        let undo_buffer = self.health.poison_if_fatal(UndoBuffer::begin(instance.rows(), UNDO_BUFFER_BYTES_MAX))?;
         let undo_buffer = Arc::new(Mutex::new(undo_buffer));
         self.live.write().views.push(Arc::downgrade(&undo_buffer));
         let live = Arc::clone(&self.live);
-        let cipher = Arc::clone(&self.cipher);
         let health = Arc::clone(&self.health);
-        Ok(Box::new(FrozenStateView { undo_buffer, live, instance, meta, cipher, health, read_ahead: VecDeque::new() }))
+        Ok(Box::new(FrozenStateView { undo_buffer, live, instance, meta, health, read_ahead: VecDeque::new() }))
     }
 
     fn install_snapshot(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error> {
@@ -501,13 +463,6 @@ impl StateStore for EncryptedState {
     }
 }
 
-/// The planted bug `BatchTorn`: drops the last change of some batches.
-fn tear_batch_if_planted(index: u64, changes: &mut Vec<RowChange>) {
-    if planted(Bug::BatchTorn) && index.is_multiple_of(64) {
-        changes.pop();
-    }
-}
-
 /// Flushes the write buffer, so that the next start has fewer entries to replay.
 impl Drop for EncryptedState {
     fn drop(&mut self) {
@@ -524,7 +479,6 @@ struct FrozenStateView {
     live: Arc<RwLock<LiveState>>,
     instance: Arc<EngineInstance>,
     meta: Arc<StateMeta>,
-    cipher: Arc<dyn RowCipher>,
     health: Arc<StoreHealth>,
     /// Rows that the last step has read and `next_part` has not returned yet.
     read_ahead: VecDeque<Row>,
@@ -535,9 +489,8 @@ impl FrozenStateView {
         if self.read_ahead.is_empty() {
             self.health.check_history()?;
             let _live = self.live.read();
-            let mut undo_buffer = self.undo_buffer.lock().unwrap_or_else(PoisonError::into_inner);
-            self.read_ahead =
-                self.health.poison_if_fatal(undo_buffer.read_next_rows(self.instance.engine(), &*self.cipher))?.into();
+            let mut undo_buffer = self.undo_buffer.lock();
+            self.read_ahead = self.health.poison_if_fatal(undo_buffer.read_next_rows(self.instance.rows()))?.into();
         }
         Ok(self.read_ahead.pop_front())
     }
@@ -560,28 +513,10 @@ impl FrozenView for FrozenStateView {
     }
 
     fn is_undo_buffer_filling(&self) -> bool {
-        self.undo_buffer.lock().unwrap_or_else(PoisonError::into_inner).is_nearly_full()
+        self.undo_buffer.lock().is_nearly_full()
     }
 
     fn report_digest_mismatch(&self) {
         self.health.mark_poisoned(&Error::Damaged { prefix: META_PREFIX });
-    }
-}
-
-/// Adapts a frozen view to a `RowSource`.
-pub(crate) struct FrozenRows<'a> {
-    frozen: &'a mut dyn FrozenView,
-    bytes_max: usize,
-}
-
-impl<'a> FrozenRows<'a> {
-    pub(crate) fn new(frozen: &'a mut dyn FrozenView, bytes_max: usize) -> Self {
-        Self { frozen, bytes_max }
-    }
-}
-
-impl RowSource for FrozenRows<'_> {
-    fn next_rows(&mut self) -> Result<Vec<Row>, Error> {
-        self.frozen.next_part(self.bytes_max)
     }
 }

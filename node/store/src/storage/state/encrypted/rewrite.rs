@@ -4,16 +4,14 @@
 //! note changed keys ─► fill from a frozen view ─► copy the changed rows, round by round ─► stop applies: the last round, swap
 //! ```
 
-use super::{EncryptedState, FrozenRows};
-use crate::storage::state::engine::{RawBatch, catch_panic};
+use super::EncryptedState;
+use crate::storage::state::engine::RawBatch;
 use crate::storage::state::instance::EngineInstance;
 use crate::storage::state::throttled_scan::ThrottledScan;
-use crate::storage::state::{Error, RowSource, StateStore as _, instance, rows};
+use crate::storage::state::{Error, FrozenView as _, StateStore as _, instance, rows};
 use crate::storage::threads::Parallelism;
-use plantao_node_types::view::Row;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::PoisonError;
 
 const PART_BYTES: usize = 256 * 1024;
 /// The last round blocks applies, so it should copy at most about this many rows. That takes some milliseconds.
@@ -23,22 +21,22 @@ const ROUNDS_MAX: usize = 8;
 
 impl EncryptedState {
     pub(super) fn rewrite_rows(&self, should_continue: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
-        let _generation_guard = self.generation_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let _generation_guard = self.generation_lock.lock();
         self.swap_keys_to_recopy(Some(BTreeSet::new()));
         let result = self.fill_and_switch_generation(should_continue);
         self.swap_keys_to_recopy(None);
-        instance::remove_set_aside_directories(&self.dir)?;
+        instance::remove_set_aside_directories(&self.options.dir)?;
         result
     }
 
     fn fill_and_switch_generation(&self, should_continue: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
-        let (generation, dir) = self.next_generation();
+        let generation = self.next_generation();
         let instance = {
-            let frozen = self.freeze()?;
-            let meta = frozen.meta().clone();
-            let mut scan = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
-            let mut source = CancellableRows { rows: FrozenRows::new(&mut scan, PART_BYTES), should_continue };
-            self.create_engine(dir)?.fill_from_rows(&*self.cipher, &meta, &mut source, Parallelism::One)?
+            let mut scan = ThrottledScan::new(self.freeze()?, plantao_node_base::work::sleep_blocking);
+            let meta = scan.meta().clone();
+            let mut source = || if should_continue() { scan.next_part(PART_BYTES) } else { Err(Error::FreezeOverflow) };
+            let empty = EngineInstance::create(&self.engines, &self.options, generation)?;
+            empty.fill(&meta, &mut source, Parallelism::One)?
         };
         // After an error here, the next rewrite or the next start removes the new directory.
         for _ in 0..ROUNDS_MAX {
@@ -46,23 +44,19 @@ impl EncryptedState {
                 break;
             }
         }
-        catch_panic("sync", || instance.engine().sync())?;
+        instance.sync()?;
 
         // Closing the old engine and deleting its files takes long, so this handle outlives the lock.
         let old = self.current_engine_instance();
-        let apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let apply_guard = self.apply_lock.lock();
         // Frozen views of the old directory expect their rows in its engine.
         self.flush_write_buffer()?;
         self.copy_changed_rows(&instance)?;
         let meta = self.meta();
-        let mut batch = RawBatch::new();
-        let with_membership = true;
-        instance::add_meta_rows(&mut batch, &*self.cipher, &meta, &instance.checksum(), with_membership);
-        catch_panic("write", || instance.engine().write(batch))?;
-        catch_panic("sync", || instance.engine().sync())?;
+        instance.write_meta_and_sync(&meta)?;
         self.switch_generation(generation, instance, &meta)?;
         drop(apply_guard);
-        Ok(old.dir().to_owned())
+        Ok(old.dir.clone())
     }
 
     /// Copies the rows that changed since the last round, and returns their number. Concurrent changes go into the next round.
@@ -72,34 +66,22 @@ impl EncryptedState {
             let mut batch = RawBatch::new();
             for key in key_batch {
                 let value = self.health.poison_if_fatal(self.read_current_value(&self.live.read(), key))?;
-                let old = rows::get_row(instance.engine(), &*self.cipher, key)?;
+                let old = instance.rows().get_row(key)?;
                 if old != value {
                     let old_length = old.map(|old| old.len());
-                    old_length
-                        .map(|length| instance.checksum().remove_row_and_parts(instance.engine(), key, length))
-                        .transpose()?;
-                    rows::put_row(&mut batch, &*self.cipher, key, value.as_deref(), old_length);
+                    if let Some(length) = old_length {
+                        instance.checksum.lock().remove_row(instance.engine(), key, length)?;
+                    }
+                    rows::put_row(&mut batch, &*self.options.cipher, key, value.as_deref(), old_length);
                 }
             }
-            instance.checksum().add_batch(&batch);
-            catch_panic("write", || instance.engine().write(batch))?;
+            instance.checksum.lock().add_batch(&batch);
+            instance.write(batch)?;
         }
         Ok(keys.len())
     }
 
     fn swap_keys_to_recopy(&self, next: Option<BTreeSet<Vec<u8>>>) -> BTreeSet<Vec<u8>> {
-        let mut live = self.live.write();
-        std::mem::replace(&mut live.keys_to_recopy, next).unwrap_or_default()
-    }
-}
-
-struct CancellableRows<'a> {
-    rows: FrozenRows<'a>,
-    should_continue: &'a dyn Fn() -> bool,
-}
-
-impl RowSource for CancellableRows<'_> {
-    fn next_rows(&mut self) -> Result<Vec<Row>, Error> {
-        if (self.should_continue)() { self.rows.next_rows() } else { Err(Error::FreezeOverflow) }
+        std::mem::replace(&mut self.live.write().keys_to_recopy, next).unwrap_or_default()
     }
 }

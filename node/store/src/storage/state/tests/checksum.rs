@@ -3,7 +3,6 @@
 use super::*;
 use crate::storage::keyspaces::CHECKSUM_KEY;
 use crate::storage::open_state::RebuildReason;
-use crate::storage::state::encrypted::FrozenRows;
 use crate::storage::state::instance::default_engine_opener;
 use crate::storage::state::row_cipher::{RowCipher, RowDecryptError};
 use std::sync::atomic::AtomicU64;
@@ -50,7 +49,7 @@ fn apply_random_batches(store: &dyn StateStore, random: &mut Random) {
 fn opening_the_state_verifies_by_checksum_and_decrypts_no_domain_row() {
     let install = |store: &dyn StateStore, _: &mut Random| {
         let mut frozen = store.freeze().unwrap();
-        store.install_snapshot(&store.meta(), &mut FrozenRows::new(&mut *frozen, 50_000)).unwrap();
+        store.install_snapshot(&store.meta(), &mut || frozen.next_part(50_000)).unwrap();
     };
     let rewrite = |store: &dyn StateStore, random: &mut Random| {
         let meanwhile = std::cell::Cell::new(Some(random));
@@ -84,10 +83,8 @@ fn state_without_a_checksum_is_verified_by_decryption_and_then_gets_one() {
         apply_random_batches(&*storage.open_store(), &mut random);
         let raw = super::super::instance::EngineInstance::open(
             &default_engine_opener(),
-            engine,
+            &storage.options,
             storage.generation_dir(),
-            &*storage.cipher,
-            TEST_SCHEMA,
         )
         .unwrap();
         raw.engine().write(vec![(CHECKSUM_KEY.to_vec(), None)]).unwrap();

@@ -194,7 +194,7 @@ fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
         }
         assert!(failures > 1, "{failures}");
         assert_matches_model(&*store, &newer, 30);
-        let late = store.install_snapshot(&StateMeta::default(), &mut instance::NoRows).unwrap_err();
+        let late = store.install_snapshot(&StateMeta::default(), &mut || Ok(Vec::new())).unwrap_err();
         assert!(matches!(late, Error::OutOfOrder { applied: 30, .. }));
         let wrong = StateMeta { rows: snapshot.meta().rows + 1, ..(**snapshot.meta()).clone() };
         let late = store.install_snapshot(&wrong, &mut snapshot.row_source().unwrap()).unwrap_err();
@@ -247,10 +247,8 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
             drop(store);
             let instance = instance::EngineInstance::open(
                 &instance::default_engine_opener(),
-                kind,
+                &storage.options,
                 storage.generation_dir(),
-                &*storage.cipher,
-                TEST_SCHEMA,
             )
             .unwrap();
             let engine = instance.engine();

@@ -21,14 +21,7 @@ fn add_records(store: &dyn StateStore, batches: u64) {
 }
 
 fn delete_row_from_engine(storage: &TestStorage, key: Vec<u8>) {
-    let raw = EngineInstance::open(
-        &default_engine_opener(),
-        storage.options.engine,
-        storage.generation_dir(),
-        &*storage.cipher,
-        TEST_SCHEMA,
-    )
-    .unwrap();
+    let raw = EngineInstance::open(&default_engine_opener(), &storage.options, storage.generation_dir()).unwrap();
     raw.engine().write(vec![(key, None)]).unwrap();
     raw.engine().sync().unwrap();
 }

@@ -7,6 +7,7 @@
 
 use crate::storage::keyspaces::{KEY_BYTES_MAX, PART_PREFIX};
 use crate::storage::state::engine::EngineError;
+use crate::storage::state::meta::{FieldReader, append_row};
 use std::cmp::Ordering;
 
 /// The size limit of a bundle, including row headers. A longer row gets its own bundle. Sixteen bundles make a sled page, and
@@ -25,23 +26,17 @@ struct MalformedBundle;
 
 /// The rows of a bundle, in order. An error is the last item.
 pub(super) fn rows_in_bundle(bundle: &[u8]) -> impl Iterator<Item = Result<RowRef<'_>, EngineError>> {
-    let mut rest = bundle;
+    let mut reader = FieldReader { rest: bundle };
     std::iter::from_fn(move || {
-        if rest.is_empty() {
+        if reader.rest.is_empty() {
             return None;
         }
-        let row = split_first_row(rest);
-        rest = row.map_or(&[], |(_, rest_bytes)| rest_bytes);
-        Some(row.map(|(row, _)| row).ok_or_else(|| EngineError::fault(MalformedBundle)))
+        let row = reader.take_row();
+        if row.is_none() {
+            reader.rest = &[];
+        }
+        Some(row.ok_or_else(|| EngineError::fault(MalformedBundle)))
     })
-}
-
-fn split_first_row(bytes: &[u8]) -> Option<(RowRef<'_>, &[u8])> {
-    let (key_length, bytes) = bytes.split_first_chunk()?;
-    let (value_length, bytes) = bytes.split_first_chunk()?;
-    let (key, bytes) = bytes.split_at_checked(usize::from(u16::from_be_bytes(*key_length)))?;
-    let (value, bytes) = bytes.split_at_checked(usize::try_from(u32::from_be_bytes(*value_length)).ok()?)?;
-    Some(((key, value), bytes))
 }
 
 /// Returns the value of `key` in a bundle.
@@ -68,9 +63,10 @@ pub(super) struct RowBundler {
 impl RowBundler {
     /// Adds a row. Rows must come in key order, except the parts of long rows, so each part gets its own bundle.
     pub(super) fn add_row(&mut self, key: &[u8], value: &[u8]) -> Result<(), EngineError> {
+        debug_assert!(key.len() <= KEY_BYTES_MAX + 8, "the rails above bound keys");
         if key.first() == Some(&PART_PREFIX) {
             let mut bundle = Vec::new();
-            append_row(&mut bundle, &(key, value));
+            append_row(&mut bundle, key, value);
             self.full_bundles.push((key.to_vec(), bundle));
             return Ok(());
         }
@@ -81,7 +77,7 @@ impl RowBundler {
         let bytes = HEAD_BYTES + key.len() + value.len();
         self.full_bundles.extend(self.open_bundle.take_if(|(_, bundle)| bundle.len() + bytes > BUNDLE_BYTES));
         let (_, bundle) = self.open_bundle.get_or_insert_with(|| (key.to_vec(), Vec::new()));
-        append_row(bundle, &(key, value));
+        append_row(bundle, key, value);
         Ok(())
     }
 
@@ -93,16 +89,6 @@ impl RowBundler {
         self.full_bundles.extend(self.open_bundle);
         self.full_bundles
     }
-}
-
-fn append_row(bytes: &mut Vec<u8>, (key, value): &RowRef<'_>) {
-    debug_assert!(key.len() <= KEY_BYTES_MAX + 8, "the rails above bound keys");
-    let key_length = u16::try_from(key.len()).expect("keys are at most KEY_BYTES_MAX long and a part's number");
-    let value_length = u32::try_from(value.len()).expect("a stored value is a sealed part of PART_BYTES at most");
-    bytes.extend_from_slice(&key_length.to_be_bytes());
-    bytes.extend_from_slice(&value_length.to_be_bytes());
-    bytes.extend_from_slice(key);
-    bytes.extend_from_slice(value);
 }
 
 #[cfg(test)]

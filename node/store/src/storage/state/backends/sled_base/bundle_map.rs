@@ -1,6 +1,7 @@
 //! Maps rows to bundles: it finds a row, and reads a range. `bundle` defines the content of one bundle.
 
 use super::bundle::{self, KeyedRowBundle};
+use crate::storage::keyspaces::next_key;
 use crate::storage::state::engine::{EngineError, RowVisitor};
 use plantao_node_types::view::Order;
 
@@ -22,13 +23,7 @@ pub(super) trait RowBundleMap {
         Ok(bundle::find_row(&bundle, key)?.map(<[u8]>::to_vec))
     }
 
-    fn visit_rows_in_range(
-        &self,
-        from: &[u8],
-        to: &[u8],
-        order: Order,
-        visit: RowVisitor<'_>,
-    ) -> Result<(), EngineError> {
+    fn visit_range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
         let mut visit_rows = |bundle: &[u8]| {
             let rows = bundle::rows_in_bundle(bundle).collect::<Result<Vec<_>, _>>()?;
             let mut inside = rows.into_iter().filter(|(key, _)| *key >= from && *key < to);
@@ -60,9 +55,4 @@ pub(super) trait RowBundleMap {
             }
         }
     }
-}
-
-/// The lowest key above `key`.
-fn next_key(key: &[u8]) -> Vec<u8> {
-    [key, &[0]].concat()
 }

@@ -35,6 +35,8 @@ const SHORT_WALK: usize = 4;
 /// (docs/decisions/storage.md).
 const BUNDLES_PER_COLLECTION: usize = 32;
 
+type BundleRead = Result<(sled::IVec, sled::IVec), EngineError>;
+
 pub(crate) struct SledBase {
     database: sled::Db,
     tree: sled::Tree,
@@ -115,11 +117,7 @@ impl SledBase {
 
     /// Iterates over the bundles with `from <= key < to`. The return type hides sled's backward iteration, which panics on some
     /// keys.
-    fn bundles_in_range(
-        &self,
-        from: &[u8],
-        to: &[u8],
-    ) -> impl Iterator<Item = Result<(sled::IVec, sled::IVec), EngineError>> + use<> {
+    fn bundles_in_range(&self, from: &[u8], to: &[u8]) -> impl Iterator<Item = BundleRead> + use<> {
         self.tree.range(from..to).map(|bundle| bundle.map_err(EngineError::fault))
     }
 }
@@ -155,7 +153,7 @@ impl RawRowView for SledBase {
     /// way.
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
         let mut is_known = true;
-        self.visit_rows_in_range(from, to, order, &mut |key, value| {
+        self.visit_range(from, to, order, &mut |key, value| {
             is_known = self.may_contain(key);
             is_known && visit(key, value)
         })?;

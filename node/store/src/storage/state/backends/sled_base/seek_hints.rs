@@ -7,9 +7,9 @@
 //! Hints only save time. Any bytes below the bound are a correct starting point.
 
 use crate::storage::state::engine::EngineError;
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Unbounded};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// About 5 MiB with keys of the usual length.
 const HINTS_MAX: usize = 64 * 1024;
@@ -46,7 +46,7 @@ impl SeekHints {
                     return Ok(None);
                 }
                 // The hint's key was deleted.
-                self.lock_keys().remove(from.as_slice());
+                self.keys.lock().remove(from.as_slice());
                 (from, to) = (self.nearest_hint_below(&from), from);
                 continue;
             };
@@ -69,22 +69,16 @@ impl SeekHints {
 
     /// The nearest hint below `bound`, or the empty key.
     fn nearest_hint_below(&self, bound: &[u8]) -> Vec<u8> {
-        self.lock_keys()
-            .range::<[u8], _>((Unbounded, Excluded(bound)))
-            .next_back()
-            .map_or_else(Vec::new, |key| key.to_vec())
+        let keys = self.keys.lock();
+        keys.range::<[u8], _>((Unbounded, Excluded(bound))).next_back().map_or_else(Vec::new, |key| key.to_vec())
     }
 
     fn add_hint(&self, key: &[u8]) {
-        let mut keys = self.lock_keys();
+        let mut keys = self.keys.lock();
         if keys.len() >= HINTS_MAX {
             *keys = std::mem::take(&mut *keys).into_iter().step_by(2).collect();
         }
         keys.insert(key.into());
-    }
-
-    fn lock_keys(&self) -> MutexGuard<'_, BTreeSet<Box<[u8]>>> {
-        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -144,6 +138,6 @@ mod tests {
     fn seek_hints_are_bounded() {
         let hints = SeekHints::default();
         (0..=HINTS_MAX).for_each(|number| hints.add_hint(&number.to_be_bytes()));
-        assert_eq!(hints.lock_keys().len(), HINTS_MAX / 2 + 1);
+        assert_eq!(hints.keys.lock().len(), HINTS_MAX / 2 + 1);
     }
 }
