@@ -1,6 +1,8 @@
 //! This node's storage: the Raft log and vote, the state built from the log, and snapshots.
 
 pub mod directory_lock;
+mod entry_id;
+mod fields;
 pub mod fs;
 pub mod keyspaces;
 pub mod log;

@@ -9,8 +9,9 @@
 //! The id is a digest of the header's meta, and one rule cuts the parts. Every node therefore makes the same parts from
 //! the same rows, and an interrupted transfer can resume from any other node.
 
+use crate::storage::fields::{FieldReader, append_row};
 use crate::storage::state::instance::RowCountAndDigest;
-use crate::storage::state::meta::{FieldReader, META_BYTES, append_row};
+use crate::storage::state::meta::META_BYTES;
 use crate::storage::state::{EntryId, StateMeta, digest, meta};
 use plantao_node_types::view::Row;
 

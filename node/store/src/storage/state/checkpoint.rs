@@ -9,8 +9,9 @@
 //! Each write updates and syncs slot A, and then slot B. A crash therefore tears at most one slot, and one corrupted slot never
 //! hides the newest record.
 
-use super::meta::{FieldReader, META_BYTES};
+use super::meta::META_BYTES;
 use super::{EngineKind, StateMeta, meta};
+use crate::storage::fields::FieldReader;
 use crate::storage::fs::{FsError, io_error, read_bounded, write_durably};
 use plantao_node_types::{ClusterId, NodeId};
 use std::fs::{File, OpenOptions};

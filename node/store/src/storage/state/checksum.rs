@@ -12,9 +12,9 @@
 //! snapshot decrypts all rows and does.
 
 use super::engine::{RawBatch, RawRowView, catch_panic};
-use super::meta::FieldReader;
 use super::rows::RowReader;
 use super::{Error, StateMeta, rows};
+use crate::storage::fields::FieldReader;
 use crate::storage::keyspaces::CHECKSUM_KEY;
 use crate::storage::state::row_cipher::RowCipher;
 use plantao_node_types::schema::RowSchema;

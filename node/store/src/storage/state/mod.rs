@@ -38,7 +38,7 @@ mod verification;
 mod window_cache;
 mod write_buffer;
 
-pub use super::wal::EntryId;
+pub use super::entry_id::EntryId;
 pub use instance::{EngineOpener, default_engine_opener};
 pub use verification::{NotVerified, RowsVerification, VerificationProgress};
 

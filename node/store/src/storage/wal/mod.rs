@@ -31,6 +31,7 @@ use plantao_node_base::memory;
 use tokio::sync::{Semaphore, mpsc, watch};
 
 pub use self::record::{encode_run, reencode_log_values};
+pub use super::entry_id::EntryId;
 use super::fs::{DataDir, create_dir_durably, sync_dir};
 use super::wal::payload_cipher::PayloadCipher;
 use super::wal::watermark::{LogIdentity, SyncedPosition, Watermark, WatermarkError};
@@ -67,17 +68,6 @@ const READ_ATTEMPTS_MAX: usize = 16;
 type SharedCipher = Arc<dyn PayloadCipher>;
 type WalResult<T> = Result<T, WalError>;
 type OpenResult<T> = Result<T, OpenWalError>;
-
-/// Identifies a log entry by its term, leader and index. A later term sorts higher, whatever the index.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, derive_more::Display)]
-#[display("{index} (term {term}, leader {node})")]
-pub struct EntryId {
-    pub term: u64,
-    /// The leader's node id.
-    pub node: u64,
-    /// The log index, starting at 0.
-    pub index: u64,
-}
 
 /// A Raft vote: the term, the candidate, and whether a quorum granted it. The saved vote never decreases.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]

@@ -11,8 +11,8 @@
 //! with the higher sequence; a slot of zeros was never written; anything else that does not check is damaged.
 
 use super::{EntryId, StoredVote};
+use crate::storage::fields::FieldReader;
 use crate::storage::fs::{FsError, read_bounded, write_durably};
-use crate::storage::state::meta::FieldReader;
 use plantao_node_types::{ClusterId, NodeId};
 use plantao_text::text;
 use std::fs::{File, OpenOptions};

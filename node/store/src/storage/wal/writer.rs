@@ -31,7 +31,6 @@ use super::engine::{FlushCallback, LogEngine};
 use super::memory_log::MemoryLog;
 use super::record::EntryRun;
 use super::{EntryId, LogEntry, StoredVote, WalError, WalState};
-use crate::storage::log::SyncCallback;
 use crate::storage::wal::payload_cipher::PayloadCipher;
 use crate::storage::wal::watermark::{SyncedPosition, Watermark};
 
@@ -173,9 +172,11 @@ impl WalShared {
     }
 }
 
+type Callback = Box<dyn FnOnce(Result<(), WalError>) + Send>;
+
 /// A callback that is called once with the result, or with [`WalError::Closed`] if it is dropped first.
 pub(super) struct JobCompletion {
-    callback: Option<SyncCallback>,
+    callback: Option<Callback>,
 }
 
 impl JobCompletion {

@@ -5,9 +5,9 @@
 //! bundle: (key length u16 BE | value length u32 BE | key | value)+        in key order, each key once
 //! ```
 
+use crate::storage::fields::{FieldReader, append_row};
 use crate::storage::keyspaces::{KEY_BYTES_MAX, PART_PREFIX};
 use crate::storage::state::engine::EngineError;
-use crate::storage::state::meta::{FieldReader, append_row};
 use std::cmp::Ordering;
 
 /// The size limit of a bundle, including row headers. A longer row gets its own bundle. Sixteen bundles make a sled page, and
