@@ -8,7 +8,7 @@ pub mod bench;
 
 use serde_json::{Value, json};
 use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 
 const UNITS: [(&str, &str); 3] =
@@ -74,25 +74,6 @@ impl Default for SyntheticOptions {
     }
 }
 
-/// The numbers of generated items.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize)]
-pub struct SyntheticCounts {
-    /// Units.
-    pub organizations: u32,
-    /// Professionals.
-    pub practitioners: u32,
-    /// Rooms.
-    pub locations: u32,
-    /// Patients.
-    pub patients: u32,
-    /// Records, consents included.
-    pub records: u32,
-    /// Bookings, free of overlaps.
-    pub appointments: u32,
-    /// Bookings that must be refused.
-    pub conflicting: u32,
-}
-
 /// Name of the file with bookings that must be refused.
 pub const CONFLICTING_FILE: &str = "appointments-conflicting.ndjson";
 
@@ -131,10 +112,7 @@ pub fn cpf_with_check_digits(nine: u32) -> String {
     for _ in 0..2 {
         let weight = digits.len() as u32 + 1;
         let sum: u32 = digits.iter().zip((2..=weight).rev()).map(|(digit, weight)| digit * weight).sum();
-        digits.push(match sum % 11 {
-            0 | 1 => 0,
-            rest => 11 - rest,
-        });
+        digits.push(if sum % 11 < 2 { 0 } else { 11 - sum % 11 });
     }
     digits.into_iter().filter_map(|digit| char::from_digit(digit, 10)).collect()
 }
@@ -160,7 +138,7 @@ fn format_local_time(ms: i64) -> String {
 }
 
 /// Writes the files of a clinic into `directory`, and creates it if necessary. Uses blocking I/O.
-pub fn write_clinic(directory: &Path, options: &SyntheticOptions) -> io::Result<SyntheticCounts> {
+pub fn write_clinic(directory: &Path, options: &SyntheticOptions) -> io::Result<()> {
     fs::create_dir_all(directory)?;
     let mut rng = SplitMix64(options.seed);
     let organizations: Vec<Value> =
@@ -204,11 +182,8 @@ pub fn write_clinic(directory: &Path, options: &SyntheticOptions) -> io::Result<
         patient_ids.push(id);
     }
     let records = if patient_ids.is_empty() { Vec::new() } else { generate_records(&mut rng, options, &patient_ids) };
-    let (appointments, conflicting) = if patient_ids.is_empty() {
-        (Vec::new(), Vec::new())
-    } else {
-        generate_bookings(&mut rng, options, &patient_ids)
-    };
+    let [appointments, conflicting] =
+        if patient_ids.is_empty() { Default::default() } else { generate_bookings(&mut rng, options, &patient_ids) };
     for (file, resources) in [
         ("organizations.ndjson", &organizations),
         ("practitioners.ndjson", &practitioners),
@@ -218,22 +193,9 @@ pub fn write_clinic(directory: &Path, options: &SyntheticOptions) -> io::Result<
         ("appointments.ndjson", &appointments),
         (CONFLICTING_FILE, &conflicting),
     ] {
-        let mut text = Vec::new();
-        for resource in resources {
-            writeln!(text, "{resource}")?;
-        }
-        fs::write(directory.join(file), text)?;
+        fs::write(directory.join(file), String::from_iter(resources.iter().map(|resource| format!("{resource}\n"))))?;
     }
-    let count = |of: &[Value]| u32::try_from(of.len()).unwrap_or(u32::MAX);
-    Ok(SyntheticCounts {
-        organizations: count(&organizations),
-        practitioners: count(&practitioners),
-        locations: count(&locations),
-        patients: count(&patients),
-        records: count(&records),
-        appointments: count(&appointments),
-        conflicting: count(&conflicting),
-    })
+    Ok(())
 }
 
 fn generate_records(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String]) -> Vec<Value> {
@@ -273,11 +235,7 @@ fn generate_records(rng: &mut SplitMix64, options: &SyntheticOptions, patients: 
     records
 }
 
-fn generate_bookings(
-    rng: &mut SplitMix64,
-    options: &SyntheticOptions,
-    patients: &[String],
-) -> (Vec<Value>, Vec<Value>) {
+fn generate_bookings(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String]) -> [Vec<Value>; 2] {
     let mut booked: Vec<Booking> = Vec::new();
     // Some draws fall on a taken slot; the bound ends the search when the weeks are full.
     for _ in 0..u64::from(options.appointments) * 50 {
@@ -318,9 +276,7 @@ fn generate_bookings(
             ],
         })
     };
-    let booked = booked.iter().map(|booking| show(rng, booking)).collect();
-    let refused = refused.iter().map(|booking| show(rng, booking)).collect();
-    (booked, refused)
+    [booked, refused].map(|bookings| bookings.iter().map(|booking| show(rng, booking)).collect())
 }
 
 /// Draws a booking between 8 and 18 o'clock, within six weeks of five days.
@@ -365,17 +321,11 @@ mod tests {
     #[test]
     fn synthetic_clinic_is_valid_and_has_no_overlapping_bookings() {
         let directory = tempfile::tempdir().unwrap();
-        let counts = write_clinic(directory.path(), &SyntheticOptions::default()).unwrap();
-        let expected = SyntheticCounts {
-            organizations: 3,
-            practitioners: 12,
-            locations: 9,
-            patients: 40,
-            records: 500,
-            appointments: 300,
-            conflicting: 50,
-        };
-        assert_eq!(counts, expected);
+        write_clinic(directory.path(), &SyntheticOptions::default()).unwrap();
+        let kinds = ["organizations", "practitioners", "locations", "patients", "records", "appointments"];
+        let counts = kinds.map(|kind| read_ndjson(directory.path(), &format!("{kind}.ndjson")).len());
+        assert_eq!(counts, [3, 12, 9, 40, 500, 300]);
+        assert_eq!(read_ndjson(directory.path(), CONFLICTING_FILE).len(), 50);
         let appointments = read_ndjson(directory.path(), "appointments.ndjson");
         for (at, one) in appointments.iter().enumerate() {
             let (_, start, end) = occupied_slot(one);

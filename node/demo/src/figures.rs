@@ -166,18 +166,12 @@ pub(super) struct DigestFigures {
 
 impl From<&NodeDigest> for DigestFigures {
     fn from(digest: &NodeDigest) -> Self {
-        Self {
-            node: digest.node.clone(),
-            engine: digest.engine.clone(),
-            applied_index: digest.applied_index,
-            rows: digest.rows,
-            content: hexadecimal(&digest.content),
-            chain: hexadecimal(&digest.chain),
-        }
+        let NodeDigest { node, engine, applied_index, rows, content, chain } = digest.clone();
+        Self { node, engine, applied_index, rows, content: hexadecimal(&content), chain: hexadecimal(&chain) }
     }
 }
 
-pub(super) fn hexadecimal(bytes: &[u8]) -> String {
+fn hexadecimal(bytes: &[u8]) -> String {
     data_encoding::HEXLOWER.encode(bytes)
 }
 

@@ -1,6 +1,7 @@
 //! `demo` without `--once`: keeps a cluster with a clinic's data running, and prints what to try. It restarts a node or web app
 //! that the visitor kills, and lets the visitor cut a unit off ([`super::link_switches`]).
 
+use super::clinic::people::{WelcomeInfo, invite_people};
 use super::control_room::{ControlRoom, DemoParts, VisitorGuide};
 use super::link_switches::LinkCutFiles;
 use super::printer::Printer;
@@ -16,8 +17,10 @@ use plantao_messages::{Lang, say};
 use plantao_net::system::shell::shell_quote;
 use plantao_node_local::local_cluster::{Error, LocalCluster, NodeSpec};
 use plantao_proto::public::v1;
+use plantao_text::text;
 use rustix::process::Signal;
 use std::collections::BTreeMap;
+use std::future::ready;
 use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::pin::pin;
@@ -49,11 +52,11 @@ pub(super) async fn start_and_import(
     if printer.has_room {
         Printer::print(&say!(lang, "demo-starting"));
     }
-    printer.print_line(&say!(lang, "demo-title"));
+    printer.print_line(text!("demo-title"));
     start_nodes(cluster, missing).await?;
     let new = !missing.is_empty();
     let took = printer.format_seconds(started_at.elapsed());
-    printer.print_detail(&if new { say!(lang, "demo-created", took) } else { say!(lang, "demo-restarted", took) });
+    printer.print_detail(if new { say!(lang, "demo-created", took) } else { say!(lang, "demo-restarted", took) });
     let client = cluster.connect(&ConnectOptions::default())?;
     if new || options.import.is_some() {
         let files = prepare_import_files(options, directory).await?;
@@ -61,21 +64,15 @@ pub(super) async fn start_and_import(
         let report = Importer::new(&client).run(&files, &on_progress).await?;
         let [patients, records, bookings] =
             [report.patients, report.records, report.appointments].map(|tally| printer.format_number(tally.accepted()));
-        printer.print_detail(&say!(
-            lang,
-            "demo-imported-briefly",
-            patients,
-            records,
-            bookings,
-            refused = printer.format_number(report.issue_count)
-        ));
+        let refused = printer.format_number(report.issue_count);
+        printer.print_detail(text!("demo-imported-briefly", patients, records, bookings, refused));
     }
     // An imported clinic is the visitor's own data, so the demo adds no invented data to it.
     let is_invented = options.import.is_none() && directory.join(SYNTHETIC).is_dir();
     let day = if is_invented { None } else { first_booking_day(&client).await };
-    let welcome = super::clinic::people::invite_people(cluster, is_invented).await;
+    let welcome = invite_people(cluster, is_invented).await;
     let gateway = super::gateway::open_gateway(cluster).await?;
-    let sandbox = welcome.as_ref().ok().and_then(super::clinic::people::WelcomeInfo::sandbox);
+    let sandbox = welcome.as_ref().ok().and_then(WelcomeInfo::sandbox);
     let web_apps = super::web_apps::start_web_apps(cluster, day.as_deref(), welcome, printer)?;
     let mut guide = VisitorGuide {
         cli: cli_command(cluster, SOFTWARE),
@@ -85,7 +82,7 @@ pub(super) async fn start_and_import(
         ..VisitorGuide::default()
     };
     if let Some(sandbox) = sandbox.filter(|_| !web_apps.is_empty()) {
-        printer.print_line(&sandbox.instructions(lang, &gateway));
+        printer.print_line(sandbox.instructions(lang, &gateway));
         guide.fhir = sandbox.example_commands(&gateway);
     }
     let switches = LinkCutFiles::new(cluster)?;
@@ -97,9 +94,9 @@ pub(super) async fn start_and_import(
         && is_invented
         && let Err(error) = super::scenarios::drill::start_drill(cluster).await
     {
-        printer.print_line(&say!(lang, "demo-drill-not-started", why = printer.format_error(error)));
+        printer.print_line(text!("demo-drill-not-started", why = printer.format_error(error)));
     }
-    printer.print_line(&instructions(lang, cluster, day.as_deref(), &switches));
+    printer.print_line(instructions(lang, cluster, day.as_deref(), &switches));
     Ok(DemoParts { switches, web_apps, guide: VisitorGuide { printed: printer.take_buffered_output(), ..guide } })
 }
 
@@ -114,12 +111,8 @@ pub(super) async fn keep_nodes_running(
     let lang = printer.lang;
     if printer.has_room {
         let room = room.insert(ControlRoom::open(cluster, lang, std::mem::take(&mut stage.guide)).await?);
-        Printer::print(&say!(
-            lang,
-            "demo-ready",
-            address = room.address(),
-            commands = operator_shell_setup(cluster, "    ")
-        ));
+        let commands = operator_shell_setup(cluster, "    ");
+        Printer::print(&say!(lang, "demo-ready", address = room.address(), commands));
     }
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -138,18 +131,13 @@ pub(super) async fn keep_nodes_running(
                 Ok(Ok(leader)) => node_name(cluster, leader)?,
                 Ok(Err(_)) | Err(_) => say!(lang, "demo-no-leader"),
             };
-            printer.print_line(&say!(lang, "demo-node-down", node, leader, seconds = RESTART_DELAY.as_secs()));
+            printer.print_line(text!("demo-node-down", node, leader, seconds = RESTART_DELAY.as_secs()));
             returns.insert(at, Instant::now() + RESTART_DELAY);
         }
         let due: Vec<_> = returns.extract_if(.., |_, due| *due <= Instant::now()).collect();
         for (at, _) in due {
-            let took = cluster.start(at).await?;
-            printer.print_line(&say!(
-                lang,
-                "demo-node-back",
-                node = node_name(cluster, at)?,
-                took = printer.format_seconds(took)
-            ));
+            let took = printer.format_seconds(cluster.start(at).await?);
+            printer.print_line(text!("demo-node-back", node = node_name(cluster, at)?, took));
         }
     }
 }
@@ -178,13 +166,8 @@ pub(super) async fn stop_nodes(
 
 /// Returns the day of a unit's first booking as `YYYY-MM-DD`, for the printed examples.
 async fn first_booking_day(client: &Cluster) -> Option<String> {
-    let mut units = pin!(client.units(v1::ListUnitsRequest { read: Some(LOCAL), page: None }));
-    let unit = loop {
-        let unit = units.try_next().await.ok()??;
-        if unit.slug == "centro" {
-            break unit;
-        }
-    };
+    let units = client.units(v1::ListUnitsRequest { read: Some(LOCAL), page: None });
+    let unit = pin!(units.try_filter(|unit| ready(unit.slug == "centro"))).try_next().await.ok()??;
     let now = plantao_net::time::unix_ms(std::time::SystemTime::now());
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),
@@ -193,18 +176,15 @@ async fn first_booking_day(client: &Cluster) -> Option<String> {
         to_ms: now.saturating_add(3_650 * 86_400_000),
         page: None,
     };
-    let mut appointments = pin!(client.appointments(request));
-    let start_ms = appointments.try_next().await.ok()??.slot?.start_ms;
+    let start_ms = pin!(client.appointments(request)).try_next().await.ok()??.slot?.start_ms;
     plantao_net::time::format_rfc3339(start_ms)?.get(..10).map(str::to_owned)
 }
 
 /// Returns the command that starts `plantao`, which is not on the `PATH` after a fresh build.
 fn cli_program() -> String {
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name("plantao"));
-    match beside.filter(|cli_path| cli_path.is_file()) {
-        Some(cli_path) => shell_quote(&cli_path),
-        None => format!("cargo run{} --bin plantao --", cargo_profile_flag()),
-    }
+    let built = beside.filter(|path| path.is_file()).map(|path| shell_quote(&path));
+    built.unwrap_or_else(|| format!("cargo run{} --bin plantao --", cargo_profile_flag()))
 }
 
 /// The start of a command that works in any shell, also after [`operator_shell_setup`].
@@ -220,11 +200,8 @@ fn operator_shell_setup(cluster: &LocalCluster, indent: &str) -> String {
 
 fn instructions(lang: Lang, cluster: &LocalCluster, day: Option<&str>, switches: &LinkCutFiles) -> String {
     let day = day.map(|day| format!(" --day {day}")).unwrap_or_default();
-    let mut lines = vec![
-        say!(lang, "demo-try-cli"),
-        format!("  # {}", say!(lang, "demo-try-operator")),
-        operator_shell_setup(cluster, "  "),
-    ];
+    let operator = format!("  # {}", say!(lang, "demo-try-operator"));
+    let mut lines = vec![say!(lang, "demo-try-cli"), operator, operator_shell_setup(cluster, "  ")];
     for (context, command, meaning) in [
         (SOFTWARE, format!("agenda list --unit centro{day}").as_str(), say!(lang, "demo-try-agenda")),
         (SOFTWARE, "watch --unit centro", say!(lang, "demo-try-watch")),
@@ -239,13 +216,9 @@ fn instructions(lang: Lang, cluster: &LocalCluster, day: Option<&str>, switches:
     lines.push(say!(lang, "demo-try-kill"));
     for node in cluster.nodes() {
         let pid = node.pid().map(|pid| pid.to_string()).unwrap_or_default();
-        let addresses = say!(
-            lang,
-            "demo-addresses",
-            public = node.public_address(),
-            admin = node.admin_address(),
-            metrics = node.metrics_address()
-        );
+        let public = node.public_address();
+        let admin = node.admin_address();
+        let addresses = say!(lang, "demo-addresses", public, admin, metrics = node.metrics_address());
         lines.push(format!("  kill -9 {pid:<8} # {:<8} {addresses}", node.name()));
     }
     lines.push(switches.instructions(lang, &cli_command(cluster, SOFTWARE)));

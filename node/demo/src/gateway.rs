@@ -3,7 +3,7 @@
 
 use super::ports::free_port;
 use anyhow::Context as _;
-use plantao_client::{Cluster, ConnectOptions};
+use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_net::pki::{BrowserCertificates, SubjectName};
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::admin::v1::OpenDoorRequest;
@@ -25,8 +25,7 @@ pub(super) async fn open_gateway(cluster: &LocalCluster) -> anyhow::Result<Gatew
     let folder = cluster.directory().join("porta");
     let now = SystemTime::now();
     let certificate = BrowserCertificates::open(&folder, &[SubjectName::Dns(HOST_NAME.to_owned())], now)?;
-    let operator = operator_client(cluster)?;
-    let unit = operator.admin_nodes().first().context("the cluster has no admin endpoint")?;
+    let unit = first_admin_node(cluster)?;
     // A cluster kept from an earlier run still listens on that run's ports.
     unit.close_door().await?;
     let (port, programs_port) = (free_port(8_443)?, free_port(7_404)?);
@@ -48,4 +47,8 @@ pub(super) async fn open_gateway(cluster: &LocalCluster) -> anyhow::Result<Gatew
 
 pub(super) fn operator_client(cluster: &LocalCluster) -> anyhow::Result<Cluster> {
     Ok(Cluster::open(&cluster.context("operador"), &ConnectOptions::default())?)
+}
+
+pub(super) fn first_admin_node(cluster: &LocalCluster) -> anyhow::Result<AdminNode> {
+    operator_client(cluster)?.admin_nodes().first().cloned().context("the cluster has no admin endpoint")
 }

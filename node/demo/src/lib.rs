@@ -17,11 +17,13 @@ mod scenarios;
 mod web_apps;
 
 use anyhow::Context;
+use plantao_client::Cluster;
 use plantao_import_read::scratch_directory;
 use plantao_messages::{Lang, say};
-use plantao_node_local::local_cluster::{ClusterOptions, Error, LocalCluster, NodeSpec, Timers};
+use plantao_node_base::work::blocking;
+use plantao_node_local::local_cluster::{ClusterOptions, Error, LocalCluster, Node, NodeSpec, Timers};
 use plantao_synthetic::SyntheticOptions;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use printer::Printer;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
@@ -122,7 +124,7 @@ async fn run_demo(
 
 /// Builds the error that ends the demo when a node exits unexpectedly.
 fn unexpected_exit_error(node: &str, reason: Error, printer: &Printer) -> anyhow::Error {
-    printer.print_line(&say!(printer.lang, "demo-ended-by-itself", node));
+    printer.print_line(text!("demo-ended-by-itself", node));
     reason.into()
 }
 
@@ -151,13 +153,11 @@ fn open_cluster(options: &DemoOptions, directory: &Path) -> anyhow::Result<(Loca
 
 /// Starts the existing nodes, or creates the missing ones.
 async fn start_nodes(cluster: &mut LocalCluster, missing: &[NodeSpec]) -> Result<(), Error> {
-    if missing.is_empty() {
-        cluster.start_all().await?;
-        cluster.wait_until_settled().await?;
-    } else {
-        cluster.add_and_start_nodes(missing).await?;
+    if !missing.is_empty() {
+        return cluster.add_and_start_nodes(missing).await.map(drop);
     }
-    Ok(())
+    cluster.start_all().await?;
+    cluster.wait_until_settled().await
 }
 
 /// Cargo's flag for the profile that this program was built with, so that a suggested build reuses its dependencies.
@@ -172,9 +172,7 @@ async fn prepare_import_files(options: &DemoOptions, directory: &Path) -> anyhow
     }
     let directory = directory.join(SYNTHETIC);
     let into = directory.clone();
-    let written =
-        plantao_node_base::work::blocking(move || plantao_synthetic::write_clinic(&into, &SyntheticOptions::default()))
-            .await;
+    let written = blocking(move || plantao_synthetic::write_clinic(&into, &SyntheticOptions::default())).await;
     written.context("the synthetic clinic was not written")?.context(Phrase("server-cannot-write-synthetic-clinic"))?;
     Ok(directory)
 }
@@ -187,12 +185,8 @@ enum DemoDirectory {
 
 impl DemoDirectory {
     fn new(kept: Option<&Path>) -> std::io::Result<Self> {
-        match kept {
-            Some(directory) => Ok(Self::Kept(directory.to_owned())),
-            None => {
-                tempfile::Builder::new().prefix("plantao-demo-").tempdir_in(scratch_directory()).map(Self::Temporary)
-            }
-        }
+        let temporary = || tempfile::Builder::new().prefix("plantao-demo-").tempdir_in(scratch_directory());
+        kept.map_or_else(|| temporary().map(Self::Temporary), |directory| Ok(Self::Kept(directory.to_owned())))
     }
 
     fn path(&self) -> &Path {
@@ -229,16 +223,16 @@ impl Interrupts {
     }
 
     async fn wait_for_signal(&mut self) {
-        let [a, b, c] = &mut self.signals;
-        tokio::select! {
-            _ = a.recv() => {}
-            _ = b.recv() => {}
-            _ = c.recv() => {}
-        }
+        futures_util::future::select_all(self.signals.iter_mut().map(|signal| Box::pin(signal.recv()))).await;
     }
 }
 
 /// Returns the name of the node at position `at`, for messages.
 fn node_name(cluster: &LocalCluster, at: usize) -> Result<String, Error> {
     cluster.nodes().get(at).map(|node| node.name().to_owned()).ok_or(Error::NoSuchNode)
+}
+
+/// Returns a client that connects only to the given unit's node.
+fn unit_client(client: &Cluster, node: &Node) -> anyhow::Result<Cluster> {
+    client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")
 }

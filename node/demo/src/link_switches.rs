@@ -46,7 +46,7 @@ impl LinkCutFiles {
         }
         for &at in self.off.difference(&off) {
             cluster.reconnect(at)?;
-            printer.print_line(&say!(printer.lang, "demo-link-back", node = super::node_name(cluster, at)?));
+            printer.print_line(text!("demo-link-back", node = super::node_name(cluster, at)?));
         }
         // Reconnecting a node also restores its links to nodes that must stay cut off, so cut those again.
         for &at in &off {
@@ -54,12 +54,8 @@ impl LinkCutFiles {
         }
         for &at in off.difference(&self.off) {
             let node = &cluster.nodes()[at];
-            printer.print_line(&say!(
-                printer.lang,
-                "demo-link-cut",
-                node = node.name(),
-                file = shell_quote(&self.switch_file(node))
-            ));
+            let file = shell_quote(&self.switch_file(node));
+            printer.print_line(text!("demo-link-cut", node = node.name(), file));
         }
         self.off = off;
         Ok(())

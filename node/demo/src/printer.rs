@@ -3,6 +3,7 @@
 use plantao_import::{ImportProgress, Issue};
 use plantao_import_read::Phase;
 use plantao_messages::{Lang, format_decimal, say};
+use plantao_text::text;
 use std::fmt::Display;
 use std::io::{IsTerminal, Write};
 use std::sync::Mutex;
@@ -37,10 +38,11 @@ impl Printer {
         Self { terminal, shown: Mutex::default(), lang, has_room: false, buffer: Mutex::default() }
     }
 
-    pub(super) fn print_line(&self, text: &str) {
+    pub(super) fn print_line(&self, line: impl Display) {
+        let line = self.lang.say(line);
         match self.buffer.lock() {
-            Ok(mut buffer) if self.has_room => buffer.extend([text, "\n"]),
-            _ => Self::print(text),
+            Ok(mut buffer) if self.has_room => buffer.extend([&line, "\n"]),
+            _ => Self::print(&line),
         }
     }
 
@@ -53,12 +55,12 @@ impl Printer {
         let _ = writeln!(out, "{text}").and_then(|()| out.flush());
     }
 
-    pub(super) fn print_step(&self, text: &str) {
-        self.print_line(&format!("\n== {text}"));
+    pub(super) fn print_step(&self, text: impl Display) {
+        self.print_line(format_args!("\n== {text}"));
     }
 
-    pub(super) fn print_detail(&self, text: &str) {
-        self.print_line(&format!("   {text}"));
+    pub(super) fn print_detail(&self, text: impl Display) {
+        self.print_line(format_args!("   {text}"));
     }
 
     /// Formats an error with its causes.
@@ -98,18 +100,8 @@ impl Printer {
         }
         let [done, total, rate] =
             [progress.done, progress.total, progress.rate as u64].map(|it| self.format_number(it));
-        let text = format!(
-            "   {}",
-            say!(
-                self.lang,
-                "demo-progress",
-                what,
-                phase = import_phase_label(self.lang, progress.phase),
-                done,
-                total,
-                rate
-            )
-        );
+        let phase = import_phase_label(self.lang, progress.phase);
+        let text = format!("   {}", say!(self.lang, "demo-progress", what, phase, done, total, rate));
         let mut out = std::io::stderr().lock();
         let _ = match (self.terminal, ended) {
             (true, false) => write!(out, "\r\x1b[2K{text}"),
@@ -152,10 +144,10 @@ const ISSUES_SHOWN: usize = 10;
 pub(super) fn print_issues(issues: &[Issue], printer: &Printer) {
     for issue in issues.iter().take(ISSUES_SHOWN) {
         let code = issue.code.map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
-        printer.print_detail(&format!("{}:{}: {}{code}", issue.file, issue.line, printer.format_error(&issue.why)));
+        printer.print_detail(format!("{}:{}: {}{code}", issue.file, issue.line, printer.format_error(&issue.why)));
     }
     if issues.len() > ISSUES_SHOWN {
-        printer.print_detail(&say!(printer.lang, "demo-more-issues", count = issues.len() - ISSUES_SHOWN));
+        printer.print_detail(text!("demo-more-issues", count = issues.len() - ISSUES_SHOWN));
     }
 }
 

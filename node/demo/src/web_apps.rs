@@ -9,6 +9,7 @@ use plantao_net::pki::BrowserCertificates;
 use plantao_net::system::shell::shell_quote;
 use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_node_local::web_app_program;
+use plantao_text::text;
 use std::net::Ipv4Addr;
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime};
@@ -84,7 +85,7 @@ pub(super) fn start_web_apps(
 ) -> anyhow::Result<Vec<WebApp>> {
     let Some(program) = web_app_program() else {
         let build = format!("cargo build{} --bin plantao-web", super::cargo_profile_flag());
-        printer.print_line(&say!(printer.lang, "demo-build-web-app", command = build));
+        printer.print_line(text!("demo-build-web-app", command = build));
         return Ok(Vec::new());
     };
     let units: Vec<(usize, &Node)> = cluster.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed).collect();
@@ -94,49 +95,33 @@ pub(super) fn start_web_apps(
     }
     let mut web_apps = Vec::new();
     let day = day.map(|day| format!("?dia={day}")).unwrap_or_default();
-    printer.print_line(&say!(printer.lang, "demo-in-browser"));
+    printer.print_line(text!("demo-in-browser"));
     for (nth, ((at, node), (http, https))) in units.iter().zip(&addresses).enumerate() {
         let next = (nth + 1) % units.len();
         let ((next_at, _), (next_http, _)) = (units[next], &addresses[next]);
         // A web app is inside its unit, so without internet it cannot reach the other unit's node either.
         let other_node = cluster.proxied_public_address(*at, next_at)?.to_string();
         let mut command = Command::new(&program);
-        command
-            .arg("--dir")
-            .arg(node.directory().join("web"))
-            .arg("--identity")
-            .arg(cluster.context(WEB_APP_IDENTITY).cert);
+        let directory = node.directory().join("web");
+        command.arg("--dir").arg(&directory).arg("--identity").arg(cluster.context(WEB_APP_IDENTITY).cert);
         command.args(["--node", &node.public_address(), "--node", &other_node, "--http", http, "--https", https]);
         // A node does not advertise a `localhost` address, and `plantao person reset` would then guess the port in its link.
         command.args(["--host", "127.0.0.1,localhost"]);
         command.args(["--other-page", &format!("http://{next_http}")]);
         // The web app would create the same certificates itself a moment later.
-        let key_pin = BrowserCertificates::open(&node.directory().join("web"), &[], SystemTime::now())?.key_pin()?;
+        let key_pin = BrowserCertificates::open(&directory, &[], SystemTime::now())?.key_pin()?;
         if printer.has_room {
             command.stderr(std::fs::File::create(node.directory().join("web.log"))?);
         }
         let child = command.stdout(Stdio::null()).kill_on_drop(true).spawn()?;
-        web_apps.push(WebApp {
-            at: *at,
-            command,
-            child,
-            restart_at: None,
-            key_pin,
-            address: https.clone(),
-            is_unplugged: false,
-        });
+        let address = https.clone();
+        web_apps.push(WebApp { at: *at, command, child, restart_at: None, key_pin, address, is_unplugged: false });
         let (status, agenda) = (format!("http://{http}"), format!("https://{https}/agenda{day}"));
-        printer.print_line(&say!(
-            printer.lang,
-            "demo-pages-of-unit",
-            node = format!("{:<8}", node.name()),
-            status,
-            agenda
-        ));
+        printer.print_line(text!("demo-pages-of-unit", node = format!("{:<8}", node.name()), status, agenda));
     }
     let (_, first_https) = &addresses[0];
     // In a kept cluster, a visitor may have changed the password with which the demo signs the manager in.
-    printer.print_line(&match welcome {
+    printer.print_line(match welcome {
         Ok(welcome) => welcome.text(first_https, printer),
         Err(error) => say!(printer.lang, "demo-nobody-invited", why = printer.format_error(error)),
     });

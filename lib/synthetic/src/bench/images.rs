@@ -35,29 +35,19 @@ pub struct ImageGenerator {
 impl ImageGenerator {
     /// Grants a new consent for `patient`. Each image has `bytes` bytes, from 140 to 2 GiB, and one copy is held in memory.
     pub fn prepare(cluster: &Cluster, unit: Id, patient: Id, bytes: usize) -> BoxFuture<'_, Result<Self, Error>> {
-        let reads = false;
-        Box::pin(async move { Self::with_images(cluster, unit, patient, bytes, reads).await })
+        Box::pin(Self::with_consent(cluster, unit, patient, bytes))
     }
 
-    /// Like [`Self::prepare`], but also stores images to read if `reads` is set.
-    pub(super) async fn with_images(
-        cluster: &Cluster,
-        unit: Id,
-        patient: Id,
-        bytes: usize,
-        reads: bool,
-    ) -> Result<Self, Error> {
+    async fn with_consent(cluster: &Cluster, unit: Id, patient: Id, bytes: usize) -> Result<Self, Error> {
         let random = || Id::random().map_err(Error::Randomness);
         let consent = random()?;
         let request = v1::GrantConsentRequest {
-            header: None,
             consent_id: consent.to_wire(),
             patient_id: patient.to_wire(),
             unit_id: unit.to_wire(),
             purposes: vec![v1::Purpose::ClinicalImages.into()],
-            valid_from_ms: 0,
-            valid_until_ms: 0,
             document: Bytes::from_static(b"{}"),
+            ..Default::default()
         };
         cluster.grant_consent(request).await?;
         // The seed is random, so that no two runs generate the same bytes.
@@ -73,15 +63,15 @@ impl ImageGenerator {
         base.truncate(bytes);
         base[..BYTES_MIN].fill(0);
         base[128..132].copy_from_slice(b"DICM");
-        let mut gallery = Self { unit, patient, consent, base, next: AtomicU64::new(start), images: Vec::new() };
-        if reads {
-            let count = (IMAGES_BYTES / bytes as u64).clamp(1, IMAGES);
-            for _ in 0..count {
-                let id = gallery.put_image(cluster).await?;
-                gallery.images.push(id);
-            }
+        Ok(Self { unit, patient, consent, base, next: AtomicU64::new(start), images: Vec::new() })
+    }
+
+    /// Stores the images that [`Self::read_image`] chooses from.
+    pub(super) async fn store_images_to_read(&mut self, cluster: &Cluster) -> Result<(), Error> {
+        for _ in 0..(IMAGES_BYTES / self.base.len() as u64).clamp(1, IMAGES) {
+            self.images.push(self.put_image(cluster).await?);
         }
-        Ok(gallery)
+        Ok(())
     }
 
     /// Returns the id of the consent that covers the images.

@@ -19,6 +19,7 @@ use plantao_net::id::Id;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use serde::Serialize;
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
@@ -165,8 +166,17 @@ struct ClientStats {
     first_error: Option<String>,
 }
 
+impl ClientStats {
+    fn new() -> Self {
+        // The histogram holds up to 2^40 microseconds, which is twelve days, with an error below 1 %.
+        let histogram = Histogram::new_with_max(1 << 40, 2).expect("the bounds are valid");
+        Self { histogram, errors: 0, unknown: 0, retried: 0, first_error: None }
+    }
+}
+
 /// The prepared data that a run works on.
 struct Fixture {
+    kind: BenchKind,
     unit: Id,
     practitioners: Vec<Id>,
     rooms: Vec<Id>,
@@ -192,11 +202,9 @@ pub fn run_benchmark<'a>(
         let mut clients = JoinSet::new();
         for nth in 0..options.clients {
             let cluster = cluster.for_nth_caller(nth % options.connections_max);
-            let fixture = Arc::clone(&fixture);
-            let kind = options.kind;
-            clients.spawn(async move { run_client(&cluster, &fixture, kind, nth, begin, end).await });
+            clients.spawn(run_client(cluster, Arc::clone(&fixture), nth, begin..end));
         }
-        let mut all = ClientStats { histogram: new_histogram(), errors: 0, unknown: 0, retried: 0, first_error: None };
+        let mut all = ClientStats::new();
         while let Some(stats) = clients.join_next().await {
             // A client panics only on a bug in this module. Its operations are lost, so the report must show an error.
             let Ok(stats) = stats else {
@@ -211,15 +219,13 @@ pub fn run_benchmark<'a>(
         }
         let seconds = options.duration.as_secs_f64();
         let ms = |us: u64| us as f64 / 1_000.0;
+        let image_bytes = options.kind.uses_images().then_some(options.image_bytes);
         Ok(BenchReport {
             kind: options.kind,
             clients: options.clients,
             value_bytes: options.value_bytes,
-            image_bytes: options.kind.uses_images().then_some(options.image_bytes),
-            mb_per_second: options
-                .kind
-                .uses_images()
-                .then(|| all.histogram.len() as f64 * options.image_bytes as f64 / seconds / 1e6),
+            image_bytes,
+            mb_per_second: image_bytes.map(|bytes| all.histogram.len() as f64 * bytes as f64 / seconds / 1e6),
             seconds,
             ops: all.histogram.len(),
             ops_per_second: all.histogram.len() as f64 / seconds,
@@ -236,42 +242,30 @@ pub fn run_benchmark<'a>(
 }
 
 fn check_options(options: &BenchOptions) -> Result<(), BenchError> {
+    let durations = Duration::from_millis(100)..=Duration::from_secs(86_400);
     let bounds = [
         ((1..=4_096).contains(&options.clients), "clients", "1 to 4096"),
         ((1..=DOCUMENT_BYTES_MAX).contains(&options.value_bytes), "value bytes", "1 to 49152"),
         ((images::BYTES_MIN..=images::BYTES_MAX).contains(&options.image_bytes), "image bytes", "140 to 2147483648"),
         ((1..=1_024).contains(&options.connections_max), "connections", "1 to 1024"),
-        (
-            options.duration >= Duration::from_millis(100) && options.duration <= Duration::from_secs(86_400),
-            "duration",
-            "0.1 seconds to a day",
-        ),
+        (durations.contains(&options.duration), "duration", "0.1 seconds to a day"),
         (options.warmup <= Duration::from_secs(3_600), "warmup", "at most an hour"),
     ];
-    match bounds.into_iter().find(|(holds, _, _)| !holds) {
-        Some((_, what, bounds)) => Err(BenchError::Option { what, bounds }),
-        None => Ok(()),
-    }
+    let broken = bounds.into_iter().find(|(holds, _, _)| !holds);
+    broken.map_or(Ok(()), |(_, what, bounds)| Err(BenchError::Option { what, bounds }))
 }
 
-async fn run_client(
-    cluster: &Cluster,
-    fixture: &Fixture,
-    kind: BenchKind,
-    nth: usize,
-    begin: Instant,
-    end: Instant,
-) -> ClientStats {
-    let mut stats = ClientStats { histogram: new_histogram(), errors: 0, unknown: 0, retried: 0, first_error: None };
+async fn run_client(cluster: Cluster, fixture: Arc<Fixture>, nth: usize, measured: Range<Instant>) -> ClientStats {
+    let mut stats = ClientStats::new();
     loop {
         let started = Instant::now();
-        if started >= end {
+        if started >= measured.end {
             return stats;
         }
-        let done = fixture.run_operation(cluster, kind, nth).await;
+        let done = fixture.run_operation(&cluster, nth).await;
         let finished = Instant::now();
         // Only responses within the measured time count, whenever their request began: the rate is one of responses.
-        if finished < begin || finished >= end {
+        if !measured.contains(&finished) {
             continue;
         }
         match done {
@@ -300,6 +294,7 @@ impl Fixture {
         let reads = matches!(options.kind, BenchKind::Read | BenchKind::ReadLocal);
         let books = options.kind == BenchKind::Book;
         let mut fixture = Self {
+            kind: options.kind,
             unit,
             practitioners: ids(if books { columns } else { 0 })?,
             rooms: ids(if books { columns } else { 0 })?,
@@ -312,50 +307,35 @@ impl Fixture {
         let slug = format!("carga-{}", &unit.to_string()[..8]);
         let registered = v1::Unit { id: unit.to_wire(), slug: slug.clone(), name: slug, ..v1::Unit::default() };
         cluster.register_unit(v1::RegisterUnitRequest { header: None, unit: Some(registered) }).await?;
-        let prepared = &fixture;
-        call_concurrently(&prepared.practitioners, |nth, id| async move {
-            let practitioner = v1::Practitioner {
-                id: id.to_wire(),
-                unit_id: unit.to_wire(),
-                name: format!("Carga {nth}"),
-                ..v1::Practitioner::default()
-            };
-            let request = v1::RegisterPractitionerRequest { header: None, practitioner: Some(practitioner) };
-            cluster.register_practitioner(request).await.map(drop)
+        call_concurrently(&fixture.practitioners, |nth, id| {
+            let name = format!("Carga {nth}");
+            let one = v1::Practitioner { id: id.to_wire(), unit_id: unit.to_wire(), name, ..Default::default() };
+            cluster.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner: Some(one) })
         })
         .await?;
-        call_concurrently(&prepared.rooms, |nth, id| async move {
-            let room = v1::Room {
-                id: id.to_wire(),
-                unit_id: unit.to_wire(),
-                name: format!("Sala de carga {nth}"),
-                ..v1::Room::default()
-            };
-            cluster.register_room(v1::RegisterRoomRequest { header: None, room: Some(room) }).await.map(drop)
+        call_concurrently(&fixture.rooms, |nth, id| {
+            let name = format!("Sala de carga {nth}");
+            let room = Some(v1::Room { id: id.to_wire(), unit_id: unit.to_wire(), name, ..Default::default() });
+            cluster.register_room(v1::RegisterRoomRequest { header: None, room })
         })
         .await?;
-        call_concurrently(&prepared.patients, |nth, id| async move {
+        call_concurrently(&fixture.patients, |nth, id| {
             let demographics =
-                v1::Demographics { name: format!("Paciente de carga {nth}"), ..v1::Demographics::default() };
-            let request = v1::RegisterPatientRequest {
-                header: None,
-                patient_id: id.to_wire(),
-                unit_id: unit.to_wire(),
-                demographics: Some(demographics),
-            };
-            cluster.register_patient(request).await.map(drop)
+                Some(v1::Demographics { name: format!("Paciente de carga {nth}"), ..Default::default() });
+            let patient_id = id.to_wire();
+            let unit_id = unit.to_wire();
+            cluster.register_patient(v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics })
         })
         .await?;
-        call_concurrently(&prepared.records, |nth, id| async move {
-            cluster.add_record(prepared.record_request(id, nth)).await.map(drop)
-        })
-        .await?;
+        call_concurrently(&fixture.records, |nth, id| cluster.add_record(fixture.record_request(id, nth))).await?;
         if options.kind.uses_images()
             && let Some(patient) = fixture.patients.first()
         {
-            let reads = options.kind == BenchKind::ImageGet;
-            let preparing = ImageGenerator::with_images(cluster, unit, *patient, options.image_bytes, reads);
-            fixture.images = Some(Box::pin(preparing).await?);
+            let mut images = ImageGenerator::prepare(cluster, unit, *patient, options.image_bytes).await?;
+            if options.kind == BenchKind::ImageGet {
+                images.store_images_to_read(cluster).await?;
+            }
+            fixture.images = Some(images);
         }
         Ok(fixture)
     }
@@ -373,21 +353,14 @@ impl Fixture {
     }
 
     /// Performs one operation, and returns the number of attempts.
-    async fn run_operation(&self, cluster: &Cluster, kind: BenchKind, client: usize) -> Result<u32, Error> {
+    async fn run_operation(&self, cluster: &Cluster, client: usize) -> Result<u32, Error> {
         let nth = self.next.fetch_add(1, Ordering::Relaxed);
-        match kind {
-            BenchKind::Write => {
-                let id = Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness)?;
-                Ok(cluster.add_record(self.record_request(id, client)).await?.attempts)
-            }
-            BenchKind::ImagePut | BenchKind::ImageGet => {
-                let images = self.images.as_ref().ok_or(Error::Protocol("a run without images"))?;
-                match kind {
-                    BenchKind::ImagePut => images.put_image(cluster).await.map(drop)?,
-                    _ => images.read_image(cluster, nth).await?,
-                }
-                Ok(1)
-            }
+        let new_id = || Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness);
+        let images = || self.images.as_ref().ok_or(Error::Protocol("a run without images"));
+        match self.kind {
+            BenchKind::Write => Ok(cluster.add_record(self.record_request(new_id()?, client)).await?.attempts),
+            BenchKind::ImagePut => images()?.put_image(cluster).await.map(|_| 1),
+            BenchKind::ImageGet => images()?.read_image(cluster, nth).await.map(|()| 1),
             BenchKind::Book => {
                 let columns = self.rooms.len() as u64;
                 let column = (nth % columns) as usize;
@@ -399,18 +372,13 @@ impl Fixture {
                     start_ms,
                     end_ms: start_ms + SLOT_MS,
                 };
-                let request = v1::BookRequest {
-                    header: None,
-                    appointment_id: Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness)?.to_wire(),
-                    patient_id: self.patients[column].to_wire(),
-                    slot: Some(slot),
-                    encaixe_reason: String::new(),
-                    document: Bytes::new(),
-                };
+                let appointment_id = new_id()?.to_wire();
+                let patient_id = self.patients[column].to_wire();
+                let request = v1::BookRequest { appointment_id, patient_id, slot: Some(slot), ..Default::default() };
                 Ok(cluster.book(request).await?.attempts)
             }
             BenchKind::Read | BenchKind::ReadLocal => {
-                let read = if kind == BenchKind::Read { LINEARIZABLE } else { LOCAL };
+                let read = if self.kind == BenchKind::Read { LINEARIZABLE } else { LOCAL };
                 // The stride is coprime with the number of records, so consecutive reads are far apart in the store.
                 let at = (nth as usize).wrapping_mul(389) % self.records.len();
                 let record_id = self.records[at].to_wire();
@@ -422,18 +390,12 @@ impl Fixture {
 }
 
 /// Makes all calls with bounded concurrency. Futures are collected first: a stream over borrowed ids would not be `Send`.
-async fn call_concurrently<F, Fut>(ids: &[Id], call: F) -> Result<(), Error>
+async fn call_concurrently<T, F>(ids: &[Id], call: impl Fn(usize, Id) -> F) -> Result<Vec<T>, Error>
 where
-    F: Fn(usize, Id) -> Fut,
-    Fut: Future<Output = Result<(), Error>>,
+    F: Future<Output = Result<T, Error>>,
 {
-    let calls: Vec<Fut> = ids.iter().enumerate().map(|(nth, id)| call(nth, *id)).collect();
-    stream::iter(calls).buffer_unordered(PREPARE_CONCURRENCY).try_collect::<()>().await
-}
-
-/// Returns an empty histogram for up to 2^40 microseconds, which is twelve days, with an error below 1 %.
-fn new_histogram() -> Histogram<u64> {
-    Histogram::new_with_max(1 << 40, 2).expect("the bounds are valid")
+    let calls: Vec<F> = ids.iter().enumerate().map(|(nth, id)| call(nth, *id)).collect();
+    stream::iter(calls).buffer_unordered(PREPARE_CONCURRENCY).try_collect().await
 }
 
 #[cfg(test)]

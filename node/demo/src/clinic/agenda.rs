@@ -1,7 +1,7 @@
 //! Today in the invented clinic: a full agenda in two units, and something to do for each login.
 //! The demonstration's people write it through their own sessions, so the charts and histories name them.
 
-use super::{UnitSessions, charts};
+use super::{UnitSessions, charts, patient_request};
 use anyhow::Context as _;
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
@@ -11,7 +11,7 @@ use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Id, id_for_label};
 use plantao_net::id::LabelKind;
 use plantao_net::time::{ZONE_DEFAULT, find_zone};
-use plantao_proto::public::v1::{self, AppointmentState};
+use plantao_proto::public::v1::{self, AppointmentState, ChangeAppointmentStateRequest};
 use serde_json::json;
 
 const HOURS: [i8; 9] = [8, 9, 10, 11, 13, 14, 15, 16, 17];
@@ -58,11 +58,8 @@ pub(crate) async fn fill_todays_agenda(centro: &UnitSessions, jardins: &UnitSess
         let in_three_weeks = now.with().time(jiff::civil::time(7, 30, 0, 0)).build()? + jiff::Span::new().days(21);
         let start_ms = in_three_weeks.timestamp().as_millisecond();
         let state = AppointmentState::Booked;
-        book_if_free(
-            jardins,
-            Booking { patient: debora, practitioner: 1, room: 1, start_ms, service: SERVICES[3], state },
-        )
-        .await?;
+        let booking = Booking { patient: debora, practitioner: 1, room: 1, start_ms, service: SERVICES[3], state };
+        book_if_free(jardins, booking).await?;
         charts::write_full_chart(centro, jardins, debora).await?;
         for (nth, (unit, patient)) in treated.into_iter().enumerate() {
             charts::write_ordinary_chart(unit, patient, nth).await?;
@@ -95,13 +92,7 @@ async fn register_example_patients(unit: &UnitSessions) -> anyhow::Result<(Id, b
     let second = person("Debora Santanna", "1985-03-14", "11 95100-0002");
     let mut is_new = false;
     for (label, who) in [("bianca", bianca), ("debora-2", second), ("debora", debora)] {
-        let request = v1::RegisterPatientRequest {
-            header: None,
-            patient_id: patient_id(label).to_wire(),
-            unit_id: unit.id.to_wire(),
-            demographics: Some(who),
-        };
-        is_new = unit.reception.register_patient(request).await?.changed;
+        is_new = unit.reception.register_patient(patient_request(patient_id(label), unit.id, who)).await?.changed;
     }
     Ok((patient_id("debora"), is_new))
 }
@@ -145,12 +136,8 @@ async fn book_if_free(unit: &UnitSessions, booking: Booking) -> anyhow::Result<(
     };
     for (seen_version, step) in (1..).zip(steps) {
         let appointment_id = appointment_id.clone();
-        let request = v1::ChangeAppointmentStateRequest {
-            appointment_id,
-            seen_version,
-            state: step.into(),
-            ..Default::default()
-        };
+        let request =
+            ChangeAppointmentStateRequest { appointment_id, seen_version, state: step.into(), ..Default::default() };
         unit.reception.change_appointment_state(request).await?;
     }
     Ok(())

@@ -1,9 +1,9 @@
 //! Fills the charts of today's patients in the demo with notes, allergies, photographs and a PDF.
 
-use super::{UnitSessions, samples};
+use super::{UnitSessions, consent_request, new_image, samples};
 use plantao_client::Id;
 use plantao_client::clinical::{NO_KNOWN_ALLERGY, SNOMED};
-use plantao_client::images::{NewDocument, NewImage, PutOptions, first_upload_id};
+use plantao_client::images::{NewDocument, NewImage, PutOptions};
 use plantao_net::time::unix_ms;
 use plantao_proto::public::v1;
 use serde_json::{Value, json};
@@ -17,6 +17,9 @@ const NOTES: [&str; 3] = [
 ];
 const ALLERGIES: [(&str, &str); 3] =
     [("Dipirona", "urticária"), ("Látex", "dermatite"), ("Penicilina", "edema de face")];
+/// The field that holds the date, by resource type.
+const DATE_FIELDS: [(&str, &str); 3] =
+    [("ClinicalImpression", "date"), ("AllergyIntolerance", "recordedDate"), ("MedicationStatement", "dateAsserted")];
 /// Only a few charts get photographs, because each photograph delays the demo's start.
 const ILLUSTRATED_MAX: usize = 4;
 
@@ -56,13 +59,8 @@ pub(super) async fn write_ordinary_chart(unit: &UnitSessions, patient: Id, nth: 
     if let Some((substance, reaction)) = ALLERGIES.get(nth % (2 * ALLERGIES.len())) {
         add_record(unit, patient, 200, allergy_resource(substance, reaction)).await?;
     } else if nth % 2 == 1 {
-        add_record(
-            unit,
-            patient,
-            0,
-            active_allergy_resource(&json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }] })),
-        )
-        .await?;
+        let code = json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }] });
+        add_record(unit, patient, 0, active_allergy_resource(&code)).await?;
     }
     if nth < ILLUSTRATED_MAX { add_photographs(unit, patient).await } else { Ok(()) }
 }
@@ -70,31 +68,14 @@ pub(super) async fn write_ordinary_chart(unit: &UnitSessions, patient: Id, nth: 
 /// Adds a consent, before and after photographs, and the result of a blood test.
 async fn add_photographs(unit: &UnitSessions, patient_id: Id) -> anyhow::Result<()> {
     let consent_id = Id::random()?;
-    let consent = v1::GrantConsentRequest {
-        consent_id: consent_id.to_wire(),
-        patient_id: patient_id.to_wire(),
-        unit_id: unit.id.to_wire(),
-        purposes: vec![v1::Purpose::Treatment.into(), v1::Purpose::ClinicalImages.into()],
-        valid_from_ms: days_ago_ms(22),
-        document: "Termo assinado em papel.".into(),
-        ..Default::default()
-    };
+    let purposes = vec![v1::Purpose::Treatment.into(), v1::Purpose::ClinicalImages.into()];
+    let consent = consent_request(consent_id, patient_id, unit.id);
+    let consent = v1::GrantConsentRequest { purposes, valid_from_ms: days_ago_ms(22), ..consent };
     unit.clinician.grant_consent(consent).await?;
     for (kind, days, darkness) in [("before", 21, 100), ("after", 7, 35)] {
-        let image_id = Id::random()?;
-        let image = NewImage {
-            upload_id: first_upload_id(image_id),
-            image_id,
-            patient_id,
-            unit_id: unit.id,
-            visit_id: None,
-            consent_id,
-            kind: kind.to_owned(),
-            media_type: v1::MediaType::Jpeg,
-            taken_ms: days_ago_ms(days),
-            name: String::new(),
-            remarks: "Face esquerda, luz natural".to_owned(),
-        };
+        let remarks = "Face esquerda, luz natural".to_owned();
+        let image = new_image(patient_id, unit.id, consent_id)?;
+        let image = NewImage { kind: kind.to_owned(), taken_ms: days_ago_ms(days), remarks, ..image };
         Box::pin(unit.clinician.put_image(&image, Arc::new(samples::draw_photograph(darkness)?), |_| {})).await?;
     }
     let report = NewDocument {
@@ -114,12 +95,7 @@ async fn add_photographs(unit: &UnitSessions, patient_id: Id) -> anyhow::Result<
 }
 
 async fn add_record(unit: &UnitSessions, patient: Id, days: i64, mut resource: Value) -> anyhow::Result<Id> {
-    let dates = [
-        ("ClinicalImpression", "date"),
-        ("AllergyIntolerance", "recordedDate"),
-        ("MedicationStatement", "dateAsserted"),
-    ];
-    if let Some((_, member)) = dates.into_iter().find(|(kind, _)| resource["resourceType"] == *kind) {
+    if let Some((_, member)) = DATE_FIELDS.into_iter().find(|(kind, _)| resource["resourceType"] == *kind) {
         resource[member] = plantao_net::time::format_rfc3339(days_ago_ms(days)).into();
     }
     let id = Id::random()?;

@@ -56,22 +56,15 @@ impl WelcomeInfo {
             Some(Err(error)) => say!(printer.lang, "demo-day-incomplete", why = printer.format_error(error)),
             Some(Ok(_)) => say!(printer.lang, "demo-tasks", patient = WAITING_PATIENT, code = RECOVERY_CODE_PREFIX),
         };
-        say!(
-            printer.lang,
-            "demo-logins",
-            password = PASSWORD,
-            invitation = format!("https://{address}/convite/{}", self.invitation),
-            tasks
-        )
+        let invitation = format!("https://{address}/convite/{}", self.invitation);
+        say!(printer.lang, "demo-logins", password = PASSWORD, invitation, tasks)
     }
 }
 
 /// Invites the people, or resets them. In the invented clinic they also fill today.
 pub(crate) async fn invite_people(cluster: &LocalCluster, is_invented: bool) -> anyhow::Result<WelcomeInfo> {
-    let (web_app, manager) = (
-        connect_as(cluster, WEB_APP_IDENTITY, ClientRole::Web)?,
-        connect_as(cluster, "gerencia", ClientRole::Manager)?,
-    );
+    let web_app = connect_as(cluster, WEB_APP_IDENTITY, ClientRole::Web)?;
+    let manager = connect_as(cluster, "gerencia", ClientRole::Manager)?;
     let read = Some(LINEARIZABLE);
     let accounts = manager.list_people(v1::ListPeopleRequest { read }).await?.people;
     let units = manager.list_units(v1::ListUnitsRequest { read, page: None }).await?.units;
@@ -129,16 +122,13 @@ fn enrol_request(token: String, role: ClientRole) -> v1::EnrolRequest {
     request
 }
 
+fn password_request(login: &str) -> v1::SignInRequest {
+    v1::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() }
+}
+
 /// Each code works once, so this tries the first recovery code, and then the authenticator's current and next code.
 async fn sign_in_with_code(web_app: &Cluster, login: &str) -> anyhow::Result<Cluster> {
-    let with = |code| {
-        web_app.sign_in(v1::SignInRequest {
-            login: login.into(),
-            code,
-            password: PASSWORD.into(),
-            ..Default::default()
-        })
-    };
+    let with = |code| web_app.sign_in(v1::SignInRequest { code, ..password_request(login) });
     let mut token = with(format!("{RECOVERY_CODE_PREFIX}0")).await;
     for ahead_ms in [0, 30_000] {
         if token.is_err() {
@@ -150,8 +140,7 @@ async fn sign_in_with_code(web_app: &Cluster, login: &str) -> anyhow::Result<Clu
 
 async fn fill_clinic(web_app: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::Result<FhirSandbox> {
     let sign_in = async |login: &str| {
-        let request = v1::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() };
-        let token = web_app.sign_in(request).await?;
+        let token = web_app.sign_in(password_request(login)).await?;
         let session =
             web_app.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token: token.clone() }).await?;
         anyhow::Ok((token, session.person.unwrap_or_default().id))

@@ -36,25 +36,20 @@ pub(crate) async fn create_sample_dpo_data(officer: &Cluster, curious: &Cluster)
         return Ok(());
     }
     officer.set_statement(v1::SetStatementRequest { header: None, statement: Some(sample_statement()) }).await?;
-    for node in
-        officer.get_residency(v1::GetResidencyRequest { read }).await?.places.iter().filter(|one| one.node_id != 0)
-    {
+    let places = officer.get_residency(v1::GetResidencyRequest { read }).await?.places;
+    for node in places.iter().filter(|one| one.node_id != 0) {
         let place = Some(Place::NodeId(node.node_id));
         officer.declare_country(v1::DeclareCountryRequest { header: None, place, country: "BR".into() }).await?;
     }
     let id = Id::random()?.to_wire();
     let remarks = "Todos os acessos são necessários.".to_owned();
     officer.sign_access_review(v1::SignAccessReviewRequest { header: None, id, remarks }).await?;
+    let clinician = review.actors.into_iter().find(|one| one.login == "helena");
     let copy = v1::OpenCopyRequestRequest {
         header: None,
         id: Id::random()?.to_wire(),
         patient_id: patient_id("bianca").to_wire(),
-        clinician_id: review
-            .actors
-            .into_iter()
-            .find(|one| one.login == "helena")
-            .context(Phrase("server-clinician-missing"))?
-            .id,
+        clinician_id: clinician.context(Phrase("server-clinician-missing"))?.id,
         received_ms: now_ms - 4 * DAY_MS,
     };
     officer.open_copy_request(copy).await?;
@@ -82,10 +77,8 @@ fn sample_statement() -> v1::Statement {
 async fn add_practice_incident(officer: &Cluster, now_ms: i64) -> anyhow::Result<()> {
     let id = Id::random()?.to_wire();
     let title = "Furto do disco de backup".to_owned();
-    let number = officer
-        .open_incident(v1::OpenIncidentRequest { id, title, practice: true, ..Default::default() })
-        .await?
-        .version;
+    let request = v1::OpenIncidentRequest { id, title, practice: true, ..Default::default() };
+    let number = officer.open_incident(request).await?.version;
     let scope = v1::IncidentScope { lost_place: "disco de backup".into(), to_ms: now_ms, ..Default::default() };
     for (step, text) in [
         (Step::Phase(IncidentPhase::Identification.into()), "O disco sumiu do armário do gestor."),
@@ -93,14 +86,8 @@ async fn add_practice_incident(officer: &Cluster, now_ms: i64) -> anyhow::Result
         (Step::Phase(IncidentPhase::Containment.into()), "A TI conferiu que a chave de recuperação continua lacrada."),
     ] {
         let entry = Some(v1::IncidentEntry { step: Some(step), text: text.into(), ..Default::default() });
-        officer
-            .add_incident_entry(v1::AddIncidentEntryRequest {
-                header: None,
-                id: Id::random()?.to_wire(),
-                number,
-                entry,
-            })
-            .await?;
+        let request = v1::AddIncidentEntryRequest { header: None, id: Id::random()?.to_wire(), number, entry };
+        officer.add_incident_entry(request).await?;
     }
     Ok(())
 }

@@ -104,13 +104,8 @@ impl Dashboard {
             },
             status: None,
         });
-        Self {
-            port,
-            guide,
-            lang,
-            load: OnceLock::new(),
-            state: Mutex::new(DashboardState { nodes: nodes.collect(), ..DashboardState::default() }),
-        }
+        let state = Mutex::new(DashboardState { nodes: nodes.collect(), ..DashboardState::default() });
+        Self { port, guide, lang, load: OnceLock::new(), state }
     }
 
     pub(super) fn address(&self) -> String {

@@ -9,9 +9,11 @@ mod server;
 
 pub(super) use board::VisitorGuide;
 
+use super::gateway::operator_client;
 use super::link_switches::LinkCutFiles;
 use super::printer::Printer;
 use super::scenarios::damage;
+use super::unit_client;
 use super::web_apps::WebApp;
 use anyhow::{Context as _, ensure};
 use board::{Dashboard, Fault, FaultEvent, FaultOrder, RecoveryProof};
@@ -58,7 +60,7 @@ impl ControlRoom {
             TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.context(Phrase("server-control-room-no-port"))?;
         let board = Arc::new(Dashboard::new(cluster, port, lang, guide));
         let mut tasks = JoinSet::new();
-        for node in Cluster::open(&cluster.context("operador"), &ConnectOptions::default())?.admin_nodes() {
+        for node in operator_client(cluster)?.admin_nodes() {
             tasks.spawn(Arc::clone(&board).poll_node_status(node.clone()));
         }
         tasks.spawn(server::serve(listener, Arc::clone(&board)));
@@ -150,20 +152,14 @@ impl ControlRoom {
         let mut readers = Vec::new();
         let answers = |at| order.mends || order.fault == Fault::Rot || at != order.at;
         for (at, node) in cluster.nodes().iter().enumerate().filter(|(at, node)| node.spec().keyed && answers(*at)) {
-            let only =
-                self.client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")?;
-            let found = check_acknowledged_writes(&only, load.fixture(), &ledger).await?.found;
+            let found =
+                check_acknowledged_writes(&unit_client(&self.client, node)?, load.fixture(), &ledger).await?.found;
             ensure!(found == confirmed, "{} has only {found} of {confirmed} confirmed writes", node.name());
             readers.push(at);
         }
         let pause_ms = millis(ledger.longest_interruption(since).context("no write was confirmed")?.length());
-        Ok(RecoveryProof {
-            former_leader: None,
-            leader: self.board.wait_for_leader(answers).await,
-            pause_ms,
-            confirmed,
-            readers,
-        })
+        let leader = self.board.wait_for_leader(answers).await;
+        Ok(RecoveryProof { former_leader: None, leader, pause_ms, confirmed, readers })
     }
 }
 

@@ -4,6 +4,7 @@
 use super::board::Dashboard;
 use super::find_chromium;
 use hyper::body::Incoming;
+use hyper::server::conn::http1::Builder;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
@@ -36,11 +37,8 @@ pub(super) async fn serve(listener: TcpListener, board: Arc<Dashboard>) {
             Ok((stream, _)) if connections.len() < CONNECTIONS_MAX => {
                 let board = Arc::clone(&board);
                 let service = service_fn(move |request| respond(Arc::clone(&board), request));
-                let mut server = hyper::server::conn::http1::Builder::new();
-                connections.spawn(timeout(
-                    REQUEST_TIME_MAX,
-                    server.keep_alive(false).serve_connection(TokioIo::new(stream), service),
-                ));
+                let connection = Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
+                connections.spawn(timeout(REQUEST_TIME_MAX, connection));
             }
             _ => sleep(Duration::from_millis(100)).await,
         }
@@ -52,26 +50,21 @@ async fn respond(board: Arc<Dashboard>, request: Request<Incoming>) -> hyper::ht
     let host = header("host");
     let path = request.uri().path();
     let is_ours = ["127.0.0.1", "localhost"].iter().any(|name| host == format!("{name}:{}", board.port));
-    let (status, (media_type, body)) = match *request.method() {
-        Method::GET if is_ours => {
-            get_resource(&board, path).map_or((StatusCode::NOT_FOUND, Default::default()), |it| (StatusCode::OK, it))
+    let plain = |status| (status, "text/plain", String::new());
+    let (status, media_type, body) = match *request.method() {
+        Method::GET if is_ours => match get_resource(&board, path) {
+            Some((media_type, body)) => (StatusCode::OK, media_type, body),
+            None => plain(StatusCode::NOT_FOUND),
+        },
+        Method::POST if is_ours && header("origin") == format!("http://{host}") => {
+            let is_accepted = handle_button_press(&board, path).await == Some(true);
+            plain(if is_accepted { StatusCode::ACCEPTED } else { StatusCode::CONFLICT })
         }
-        Method::POST if is_ours && header("origin") == format!("http://{host}") => (
-            if handle_button_press(&board, path).await == Some(true) {
-                StatusCode::ACCEPTED
-            } else {
-                StatusCode::CONFLICT
-            },
-            Default::default(),
-        ),
-        _ => (StatusCode::FORBIDDEN, ("", board.address())),
+        _ => (StatusCode::FORBIDDEN, "text/plain", board.address()),
     };
     Response::builder()
         .status(status)
-        .header(
-            "content-type",
-            format!("{}; charset=utf-8", if media_type.is_empty() { "text/plain" } else { media_type }),
-        )
+        .header("content-type", format!("{media_type}; charset=utf-8"))
         .header("content-security-policy", CONTENT_SECURITY_POLICY)
         .header("x-content-type-options", "nosniff")
         .header("cache-control", "no-store")
@@ -82,9 +75,7 @@ fn get_resource(board: &Dashboard, path: &str) -> Option<(&'static str, String)>
     match path {
         "/state" => Some(("application/json", board.state_json().to_string())),
         "/introduction" => Some(("application/json", board.static_json().to_string())),
-        _ => {
-            FILES.iter().find(|(name, ..)| *name == path).map(|(_, media_type, text)| (*media_type, (*text).to_owned()))
-        }
+        _ => FILES.iter().find(|(name, ..)| *name == path).map(|&(_, media_type, text)| (media_type, text.to_owned())),
     }
 }
 
@@ -95,12 +86,8 @@ async fn handle_button_press(board: &Dashboard, path: &str) -> Option<bool> {
             let mut command = tokio::process::Command::new(find_chromium()?);
             command.args(&board.guide.browser_flags).args(["--no-first-run", &format!("{}/#trusted", board.address())]);
             let mut browser = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok()?;
-            Some(
-                timeout(BROWSER_FAILS_WITHIN, browser.wait())
-                    .await
-                    .ok()
-                    .is_none_or(|ended| ended.is_ok_and(|it| it.success())),
-            )
+            let ended = timeout(BROWSER_FAILS_WITHIN, browser.wait()).await;
+            Some(ended.ok().is_none_or(|ended| ended.is_ok_and(|it| it.success())))
         }
         order => {
             let (fault, at) = order.split_once('/')?;

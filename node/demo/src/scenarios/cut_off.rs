@@ -1,19 +1,19 @@
 //! The demo scenario in which a unit loses its internet link, keeps working, and delivers that work afterwards.
 
-use crate::clinic::samples;
-use crate::figures::DemoFigures;
-use crate::printer::Printer;
+use super::{Demo, download_image};
+use crate::clinic::{consent_request, new_image, patient_request, samples};
+use crate::unit_client;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
-use plantao_client::images::{NewImage, first_upload_id};
+use plantao_client::images::NewImage;
 use plantao_client::services::LINEARIZABLE;
-use plantao_client::{Cluster, Id};
+use plantao_client::{Cluster, Id, WriteConfirmation};
 use plantao_messages::say;
-use plantao_net::time::{millis, unix_ms};
+use plantao_net::time::unix_ms;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -40,55 +40,44 @@ struct ProvisionalWork {
 }
 
 /// Runs the scenario and prints its results.
-pub(crate) async fn run_scenario(
-    cluster: &mut LocalCluster,
-    client: &Cluster,
-    figures: &mut DemoFigures,
-    printer: &Printer,
-) -> anyhow::Result<()> {
-    let lang = printer.lang;
-    printer.print_step(&say!(lang, "demo-cut-off-step", unit = UNIT));
-    restart_with_proxies(cluster).await?;
-    let (at, inside) = client_for_node(cluster, client, UNIT)?;
+pub(super) async fn run_scenario(demo: &mut Demo<'_>) -> anyhow::Result<()> {
+    let Demo { printer, lang, .. } = *demo;
+    printer.print_step(text!("demo-cut-off-step", unit = UNIT));
+    restart_with_proxies(demo.cluster).await?;
+    let (at, inside) = client_for_node(demo, UNIT)?;
     // These calls do not opt in to provisional work, so they wait until the restarted node has found its leader.
     let slot = create_free_slot(&inside).await?;
     let inside = inside.accepting_provisional();
-    let (_, outside) = client_for_node(cluster, client, OTHER_UNIT)?;
+    let (_, outside) = client_for_node(demo, OTHER_UNIT)?;
     let unit = Id::from_wire(&slot.unit_id)?;
 
-    cluster.cut_off(at)?;
+    demo.cluster.cut_off(at)?;
     wait_for_outbox(&inside, "to take provisional work", |outbox| outbox.accepting).await?;
     let work = Box::pin(write_while_cut_off(&inside, unit, &slot)).await.context("the cut-off unit took no work")?;
-    let text = say!(lang, "demo-provisional-accepted", unit = UNIT);
-    printer.print_detail(&text);
-    figures.record_claim("provisional_work_accepted", work.is_provisional, text);
+    demo.show_claim("provisional_work_accepted", work.is_provisional, text!("demo-provisional-accepted", unit = UNIT));
     let (rival_patient, _) = register_patient(&outside, unit, "Rita Campos").await?;
     let rival = book_request(rival_patient, &slot)?;
     outside.book(rival.clone()).await?;
-    printer.print_detail(&say!(lang, "demo-rival-booking", unit = OTHER_UNIT));
+    printer.print_detail(text!("demo-rival-booking", unit = OTHER_UNIT));
 
-    cluster.reconnect(at)?;
+    demo.cluster.reconnect(at)?;
     let took = wait_for_outbox(&inside, "to deliver", |outbox| outbox.requests + outbox.files == 0).await?;
     let text = printer.with_duration(&say!(lang, "demo-delivered"), took);
     printer.print_detail(&text);
-    let goal = say!(lang, "demo-with-goal", text, limit = printer.format_seconds(DELIVERY_MAX));
-    figures.record_goal("delivery_ms", millis(took), millis(DELIVERY_MAX), goal);
+    demo.record_time_goal("delivery_ms", took, DELIVERY_MAX, &text);
 
     let text = say!(lang, "demo-provisional-read", reader = OTHER_UNIT, unit = UNIT);
-    let has_arrived = is_work_delivered(&outside, &work).await?;
-    figures.record_claim("provisional_work_delivered", has_arrived, text);
+    demo.figures.record_claim("provisional_work_delivered", is_work_delivered(&outside, &work).await?, text);
     let request = v1::ListPendingRequest { unit_id: unit.to_wire(), ..Default::default() };
     let mut items: Vec<v1::Pending> = outside.pending(request).try_collect().await?;
     // A cluster kept from an earlier run also has that run's pending items.
-    let since_ms = slot.start_ms;
-    items.retain(|item| item.opened_ms >= since_ms);
+    items.retain(|item| item.opened_ms >= slot.start_ms);
     let is_one = matches!(&items[..], [item] if item.id == work.booking_request.to_wire());
     let request = v1::GetAppointmentRequest { appointment_id: rival.appointment_id, ..Default::default() };
     let confirmed = outside.get_appointment(request).await?.appointment.unwrap_or_default();
-    let text = say!(lang, "demo-collision", unit = UNIT, count = items.len());
-    printer.print_detail(&text);
-    figures.record_claim("collision_is_pending", is_one && confirmed.version == 1, text);
-    Ok(cluster.wait_until_settled().await?)
+    let text = text!("demo-collision", unit = UNIT, count = items.len());
+    demo.show_claim("collision_is_pending", is_one && confirmed.version == 1, text);
+    Ok(demo.cluster.wait_until_settled().await?)
 }
 
 /// Restarts the nodes behind proxies that can cut their links. The other scenarios run without them, because they add latency.
@@ -101,14 +90,10 @@ async fn restart_with_proxies(cluster: &mut LocalCluster) -> anyhow::Result<()> 
 }
 
 /// Returns the named node's position, and a client that connects to that node only.
-fn client_for_node(cluster: &LocalCluster, client: &Cluster, name: &str) -> anyhow::Result<(usize, Cluster)> {
-    let at = cluster.nodes().iter().position(|node| node.name() == name).context(Phrase("server-unit-node-missing"))?;
-    Ok((
-        at,
-        client
-            .with_only_endpoint(&cluster.nodes()[at].public_address())
-            .context("a unit is not among the endpoints")?,
-    ))
+fn client_for_node(demo: &Demo<'_>, name: &str) -> anyhow::Result<(usize, Cluster)> {
+    let nodes = demo.cluster.nodes();
+    let at = nodes.iter().position(|node| node.name() == name).context(Phrase("server-unit-node-missing"))?;
+    Ok((at, unit_client(&demo.client, &nodes[at])?))
 }
 
 /// Creates a professional and a room, and returns their next half hour. An imported clinic may also lack the unit.
@@ -126,12 +111,9 @@ async fn create_free_slot(client: &Cluster) -> anyhow::Result<v1::Slot> {
         }
     };
     let (practitioner_id, room_id) = (Id::random()?.to_wire(), Id::random()?.to_wire());
-    let practitioner = Some(v1::Practitioner {
-        id: practitioner_id.clone(),
-        unit_id: unit_id.clone(),
-        name: "Clara Menezes".into(),
-        ..Default::default()
-    });
+    let id = practitioner_id.clone();
+    let name = "Clara Menezes".into();
+    let practitioner = Some(v1::Practitioner { id, unit_id: unit_id.clone(), name, ..Default::default() });
     client.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?;
     let room = v1::Room { id: room_id.clone(), unit_id: unit_id.clone(), name: "Anexo".into(), ..Default::default() };
     client.register_room(v1::RegisterRoomRequest { header: None, room: Some(room) }).await?;
@@ -157,7 +139,7 @@ async fn wait_for_outbox(
 async fn write_while_cut_off(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyhow::Result<ProvisionalWork> {
     let (patient, registered) = register_patient(node, unit, "Marta Queiroz").await?;
     let booked = node.book(book_request(patient, slot)?).await?;
-    let (note, consent, image) = (Id::random()?, Id::random()?, Id::random()?);
+    let (note, consent) = (Id::random()?, Id::random()?);
     let request = v1::AddRecordRequest {
         header: None,
         record_id: note.to_wire(),
@@ -168,28 +150,9 @@ async fn write_while_cut_off(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyho
         document: NOTE.into(),
     };
     let noted = node.add_record(request).await?;
-    let request = v1::GrantConsentRequest {
-        consent_id: consent.to_wire(),
-        patient_id: patient.to_wire(),
-        unit_id: unit.to_wire(),
-        purposes: vec![v1::Purpose::ClinicalImages.into()],
-        document: "Termo assinado em papel.".into(),
-        ..Default::default()
-    };
-    let granted = node.grant_consent(request).await?;
-    let description = NewImage {
-        upload_id: first_upload_id(image),
-        image_id: image,
-        patient_id: patient,
-        unit_id: unit,
-        visit_id: None,
-        consent_id: consent,
-        kind: "before".into(),
-        media_type: v1::MediaType::Jpeg,
-        taken_ms: slot.start_ms,
-        name: String::new(),
-        remarks: String::new(),
-    };
+    let granted = node.grant_consent(consent_request(consent, patient, unit)).await?;
+    let description = NewImage { kind: "before".into(), taken_ms: slot.start_ms, ..new_image(patient, unit, consent)? };
+    let image = description.image_id;
     let photograph = samples::draw_photograph(80)?;
     let kept = node.put_image(&description, Arc::new(photograph.clone()), |_| {}).await?;
     let is_provisional = [&registered, &booked, &noted, &granted].iter().all(|written| written.is_provisional)
@@ -199,37 +162,20 @@ async fn write_while_cut_off(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyho
 
 async fn is_work_delivered(node: &Cluster, work: &ProvisionalWork) -> anyhow::Result<bool> {
     let note = node.get_record(v1::GetRecordRequest { record_id: work.note.to_wire(), ..Default::default() }).await?;
-    let mut photograph = Vec::new();
     let request = v1::ReadImageRequest { image_id: work.image.to_wire(), ..Default::default() };
-    node.read_image(request, |piece| {
-        photograph.extend_from_slice(&piece);
-        Ok(())
-    })
-    .await?;
+    let photograph = download_image(node, request).await?;
     let is_in_chart = note.head.is_some_and(|head| head.patient_id == work.patient.to_wire());
     Ok(is_in_chart && note.document == NOTE && photograph == work.photograph)
 }
 
-pub(crate) async fn register_patient(
-    node: &Cluster,
-    unit: Id,
-    name: &str,
-) -> anyhow::Result<(Id, plantao_client::WriteConfirmation)> {
+pub(crate) async fn register_patient(node: &Cluster, unit: Id, name: &str) -> anyhow::Result<(Id, WriteConfirmation)> {
     let patient = Id::random()?;
-    let request = v1::RegisterPatientRequest {
-        header: None,
-        patient_id: patient.to_wire(),
-        unit_id: unit.to_wire(),
-        demographics: Some(v1::Demographics { name: name.into(), ..Default::default() }),
-    };
+    let request = patient_request(patient, unit, v1::Demographics { name: name.into(), ..Default::default() });
     Ok((patient, node.register_patient(request).await?))
 }
 
 fn book_request(patient: Id, slot: &v1::Slot) -> anyhow::Result<v1::BookRequest> {
-    Ok(v1::BookRequest {
-        appointment_id: Id::random()?.to_wire(),
-        patient_id: patient.to_wire(),
-        slot: Some(slot.clone()),
-        ..Default::default()
-    })
+    let appointment_id = Id::random()?.to_wire();
+    let patient_id = patient.to_wire();
+    Ok(v1::BookRequest { appointment_id, patient_id, slot: Some(slot.clone()), ..Default::default() })
 }

@@ -1,9 +1,9 @@
 //! The demo scenarios in which one unit loses its chunk directory or has bits flipped in chunk files. No other part of the demo
 //! touches a node's files; this part does because it simulates a broken disk.
 
-use super::{ImageScenarioOutput, all_images};
+use super::{Demo, all_images};
 use crate::figures::DamageFigures;
-use crate::node_name;
+use crate::unit_client;
 use anyhow::Context;
 use futures_util::TryStreamExt;
 use futures_util::stream::{self, StreamExt};
@@ -46,39 +46,6 @@ impl ChunkTotals {
     }
 }
 
-/// Requests the proof of every image through `cluster`, and sums the results for `node`.
-async fn verify_copies_on(client: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<ChunkTotals> {
-    let asking: Vec<_> = images
-        .iter()
-        .map(|image| {
-            let image_id = image.id.clone();
-            async move { client.verify_image(v1::VerifyImageRequest { read: Some(LINEARIZABLE), image_id }).await }
-        })
-        .collect();
-    let answers: Vec<_> = stream::iter(asking).buffer_unordered(AT_ONCE).try_collect().await?;
-    let mut all = ChunkTotals::default();
-    for copy in answers.iter().flat_map(|answer| &answer.copies).filter(|copy| copy.node_id == node && copy.placed) {
-        all.chunks += u64::from(copy.chunks);
-        all.good += u64::from(copy.good);
-        all.bad += u64::from(copy.bad);
-        all.unknown += u64::from(copy.unknown);
-        all.unreceipted += u64::from(!copy.receipt);
-    }
-    Ok(all)
-}
-
-/// Polls until all of the node's copies are good or the timeout passes, and returns the last result.
-async fn wait_until_repaired(client: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<ChunkTotals> {
-    let deadline = Instant::now() + HEALED_MAX;
-    loop {
-        let now = verify_copies_on(client, images, node).await?;
-        if now.is_all_good() || Instant::now() >= deadline {
-            return Ok(now);
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
 /// The setup of a damage scenario: the last unit is damaged, and proofs are requested through the first unit.
 pub(crate) struct DamageSetup {
     pub(crate) at: usize,
@@ -92,19 +59,17 @@ pub(crate) struct DamageSetup {
 
 impl DamageSetup {
     pub(crate) async fn new(cluster: &LocalCluster, client: &Cluster) -> anyhow::Result<Self> {
-        let keyed = |it: &&plantao_node_local::local_cluster::Node| it.spec().keyed;
-        let at = cluster.nodes().iter().rposition(|it| keyed(&it)).context("there is no unit")?;
-        let node = cluster.nodes().get(at).context("there is no unit")?;
-        let first = cluster.nodes().iter().find(keyed).context("there is no unit")?;
-        let through =
-            |address: String| client.with_only_endpoint(&address).context("a unit is not among the endpoints");
+        let nodes = cluster.nodes();
+        let at = nodes.iter().rposition(|node| node.spec().keyed).context("there is no unit")?;
+        let first = nodes.iter().find(|node| node.spec().keyed).context("there is no unit")?;
+        let node = &nodes[at];
         Ok(Self {
             at,
             node: node.id(),
-            unit: node_name(cluster, at)?,
+            unit: node.name().to_owned(),
             chunks: node.data_dir().join("chunks"),
-            prover: through(first.public_address())?,
-            damaged: through(node.public_address())?,
+            prover: unit_client(client, first)?,
+            damaged: unit_client(client, node)?,
             images: all_images(client).await?,
         })
     }
@@ -114,7 +79,7 @@ impl DamageSetup {
         let files = chunk_files(&self.chunks)?;
         let spread = files.iter().step_by((files.len() / files_max).max(1)).take(files_max);
         let flipped = spread.map(|file| flip_one_bit(file)).collect::<anyhow::Result<Vec<_>>>()?;
-        Ok((flipped.len() as u64, verify_copies_on(&self.prover, &self.images, self.node).await?))
+        Ok((flipped.len() as u64, self.verify_copies().await?))
     }
 
     /// Damages one chunk of an image. A chunk's name does not show its owner, so a flip that the proof of the images misses is
@@ -124,9 +89,7 @@ impl DamageSetup {
         for file in chunk_files(&self.chunks)?.iter().take(2 * DAMAGED_FILE_COUNT) {
             let before = count_quarantined(&self.chunks)?;
             flip_one_bit(file)?;
-            if verify_copies_on(&self.prover, &self.images, self.node).await?.bad > 0
-                || count_quarantined(&self.chunks)? > before
-            {
+            if self.verify_copies().await?.bad > 0 || count_quarantined(&self.chunks)? > before {
                 return Ok(());
             }
             flip_one_bit(file)?;
@@ -139,98 +102,85 @@ impl DamageSetup {
         for image in &self.images {
             let variants = [Some(v1::ImageVariant::Original), image.thumbnail.then_some(v1::ImageVariant::Thumbnail)];
             for variant in variants.into_iter().flatten() {
-                let request = v1::ReadImageRequest {
-                    read: Some(LINEARIZABLE),
-                    image_id: image.id.clone(),
-                    variant: variant.into(),
-                    ..v1::ReadImageRequest::default()
-                };
+                let read = Some(LINEARIZABLE);
+                let image_id = image.id.clone();
+                let request = v1::ReadImageRequest { read, image_id, variant: variant.into(), ..Default::default() };
                 self.damaged.read_image(request, |_| Ok(())).await?;
             }
         }
-        Box::pin(wait_until_repaired(&self.prover, &self.images, self.node)).await
+        Box::pin(self.wait_until_repaired()).await
+    }
+
+    /// Requests the proof of every image, and sums the results for the damaged node.
+    async fn verify_copies(&self) -> anyhow::Result<ChunkTotals> {
+        let request =
+            |image: &v1::Image| v1::VerifyImageRequest { read: Some(LINEARIZABLE), image_id: image.id.clone() };
+        let asking = Vec::from_iter(self.images.iter().map(|image| self.prover.verify_image(request(image))));
+        let answers: Vec<_> = stream::iter(asking).buffer_unordered(AT_ONCE).try_collect().await?;
+        let copies = answers.iter().flat_map(|answer| &answer.copies);
+        let mut all = ChunkTotals::default();
+        for copy in copies.filter(|copy| copy.node_id == self.node && copy.placed) {
+            all.chunks += u64::from(copy.chunks);
+            all.good += u64::from(copy.good);
+            all.bad += u64::from(copy.bad);
+            all.unknown += u64::from(copy.unknown);
+            all.unreceipted += u64::from(!copy.receipt);
+        }
+        Ok(all)
+    }
+
+    /// Polls until all of the node's copies are good or the timeout passes, and returns the last result.
+    async fn wait_until_repaired(&self) -> anyhow::Result<ChunkTotals> {
+        let deadline = Instant::now() + HEALED_MAX;
+        loop {
+            let now = self.verify_copies().await?;
+            if now.is_all_good() || Instant::now() >= deadline {
+                return Ok(now);
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
     }
 }
 
 /// Removes a stopped unit's chunk directory, and waits until the unit has fetched all chunks again.
-pub(super) async fn lose_chunk_directory(
-    cluster: &mut LocalCluster,
-    client: &Cluster,
-    account: &mut ImageScenarioOutput<'_>,
-) -> anyhow::Result<()> {
-    let stage = DamageSetup::new(cluster, client).await?;
-    let unit = stage.unit.clone();
-    let printer = account.printer;
-    printer.print_step(&say!(printer.lang, "demo-directory-step", node = unit));
-    cluster.stop(stage.at).await?;
+pub(super) async fn lose_chunk_directory(demo: &mut Demo<'_>) -> anyhow::Result<DamageFigures> {
+    let stage = DamageSetup::new(demo.cluster, &demo.client).await?;
+    let Demo { printer, lang, .. } = *demo;
+    let node = stage.unit.clone();
+    printer.print_step(text!("demo-directory-step", node));
+    demo.cluster.stop(stage.at).await?;
     let files = chunk_files(&stage.chunks)?.len() as u64;
     fs::remove_dir_all(&stage.chunks)
         .with_context(|| text!("server-cannot-remove", chunks = stage.chunks.display()))?;
-    cluster.start(stage.at).await?;
-    cluster.wait_until_settled().await?;
+    demo.start_and_settle(stage.at).await?;
     let started_at = Instant::now();
-    let now = Box::pin(wait_until_repaired(&stage.prover, &stage.images, stage.node)).await?;
+    let now = Box::pin(stage.wait_until_repaired()).await?;
     let took = started_at.elapsed();
     let [lost, good, chunks] = [files, now.good, now.chunks].map(|count| printer.format_number(count));
-    let text = printer
-        .with_duration(&say!(printer.lang, "demo-directory-healed", node = unit, files = lost, good, chunks), took);
-    printer.print_detail(&text);
-    account.figures.record_claim("lost_directory_healed", files > 0 && now.is_all_good(), text);
-    account.found.lost_directory = Some(DamageFigures {
-        node: unit,
-        files,
-        found: files,
-        set_aside: 0,
-        healed: now.good,
-        healed_ms: millis(took),
-    });
-    Ok(())
+    let text = say!(lang, "demo-directory-healed", node, files = lost, good, chunks);
+    demo.show_claim("lost_directory_healed", files > 0 && now.is_all_good(), printer.with_duration(&text, took));
+    Ok(DamageFigures { node, files, found: files, set_aside: 0, healed: now.good, healed_ms: millis(took) })
 }
 
 /// Flips a bit in ten chunk files of a running unit. The proof finds them, and the unit quarantines and replaces them.
-pub(super) async fn corrupt_chunks(
-    cluster: &LocalCluster,
-    client: &Cluster,
-    account: &mut ImageScenarioOutput<'_>,
-) -> anyhow::Result<()> {
-    let stage = DamageSetup::new(cluster, client).await?;
-    let unit = stage.unit.clone();
-    let printer = account.printer;
-    printer.print_step(&say!(printer.lang, "demo-rot-step", files = DAMAGED_FILE_COUNT, node = unit));
+pub(super) async fn corrupt_chunks(demo: &mut Demo<'_>) -> anyhow::Result<DamageFigures> {
+    let stage = DamageSetup::new(demo.cluster, &demo.client).await?;
+    let Demo { printer, lang, .. } = *demo;
+    let node = stage.unit.clone();
+    printer.print_step(text!("demo-rot-step", files = DAMAGED_FILE_COUNT, node));
     // Start with only good copies, so that any damage found later comes from this scenario.
-    let before = Box::pin(wait_until_repaired(&stage.prover, &stage.images, stage.node)).await?;
+    let before = Box::pin(stage.wait_until_repaired()).await?;
     let aside_before = count_quarantined(&stage.chunks)?;
-    let (count, rotten) = stage.flip_bits(DAMAGED_FILE_COUNT).await?;
+    let (flipped, ChunkTotals { bad: found, .. }) = stage.flip_bits(DAMAGED_FILE_COUNT).await?;
     let started_at = Instant::now();
     let now = stage.repair_by_reading().await?;
     let took = started_at.elapsed();
     let set_aside = count_quarantined(&stage.chunks)?.saturating_sub(aside_before);
     let [good, chunks] = [now.good, now.chunks].map(|count| printer.format_number(count));
-    let text = printer.with_duration(
-        &say!(
-            printer.lang,
-            "demo-rot-healed",
-            flipped = count,
-            node = unit,
-            found = rotten.bad,
-            quarantined = set_aside,
-            good,
-            chunks
-        ),
-        took,
-    );
-    printer.print_detail(&text);
-    let holds = before.is_all_good() && count > 0 && set_aside >= count && now.is_all_good();
-    account.figures.record_claim("rot_found_and_healed", holds, text);
-    account.found.rot = Some(DamageFigures {
-        node: unit,
-        files: count,
-        found: rotten.bad,
-        set_aside,
-        healed: now.good,
-        healed_ms: millis(took),
-    });
-    Ok(())
+    let text = say!(lang, "demo-rot-healed", flipped, node, found, quarantined = set_aside, good, chunks);
+    let holds = before.is_all_good() && flipped > 0 && set_aside >= flipped && now.is_all_good();
+    demo.show_claim("rot_found_and_healed", holds, printer.with_duration(&text, took));
+    Ok(DamageFigures { node, files: flipped, found, set_aside, healed: now.good, healed_ms: millis(took) })
 }
 
 /// Lists all chunk files of a directory, in order.

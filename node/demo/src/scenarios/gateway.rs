@@ -1,27 +1,22 @@
 //! The demo scenario in which the unit behind the gateway is killed.
 
+use super::Demo;
 use super::cut_off::register_patient;
-use crate::figures::DemoFigures;
 use crate::gateway::{open_gateway, operator_client};
-use crate::printer::Printer;
 use anyhow::Context as _;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_messages::say;
-use plantao_net::time::millis;
-use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1;
+use plantao_text::text;
 use std::time::{Duration, Instant};
 
 const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Shows that a program which knows only the gateway keeps writing when the unit behind the gateway is killed.
-pub(super) async fn run_scenario(
-    cluster: &mut LocalCluster,
-    figures: &mut DemoFigures,
-    printer: &Printer,
-) -> anyhow::Result<()> {
-    printer.print_step(&say!(printer.lang, "demo-gateway-step"));
+pub(super) async fn run_scenario(demo: &mut Demo<'_>) -> anyhow::Result<()> {
+    let Demo { ref mut cluster, printer, .. } = *demo;
+    printer.print_step(text!("demo-gateway-step"));
     let mut context = cluster.context("sistema");
     (context.endpoints, context.follow_members) = (vec![open_gateway(cluster).await?.programs], false);
     (context.admin_endpoints, context.nodes) = Default::default();
@@ -39,15 +34,9 @@ pub(super) async fn run_scenario(
     let [lost, next] = [crate::node_name(cluster, first)?, crate::node_name(cluster, second)?];
     let text = printer.with_duration(&say!(printer.lang, "demo-gateway-moved", lost, next), took);
     printer.print_detail(&text);
-    figures.record_goal(
-        "door_ms",
-        millis(took),
-        millis(PAUSE_MAX),
-        say!(printer.lang, "demo-with-goal", text, limit = printer.format_seconds(PAUSE_MAX)),
-    );
-
-    cluster.start(first).await?;
-    cluster.wait_until_settled().await?;
-    operator_client(cluster)?.admin_nodes().get(second).context("a node has no admin endpoint")?.close_door().await?;
+    demo.record_time_goal("door_ms", took, PAUSE_MAX, &text);
+    demo.start_and_settle(first).await?;
+    let operator = operator_client(demo.cluster)?;
+    operator.admin_nodes().get(second).context("a node has no admin endpoint")?.close_door().await?;
     Ok(())
 }

@@ -1,14 +1,13 @@
 //! The demo's last scenario: one node challenges the others to prove 3-2-1. Three processes on one computer share its disk, so
 //! the demo's cluster declares simulated media, and the verdict says so.
 
-use crate::figures::{DemoFigures, ProofFigures};
-use crate::printer::Printer;
-use anyhow::Context;
-use plantao_client::{Cluster, ConnectOptions};
+use super::Demo;
+use crate::figures::ProofFigures;
+use crate::gateway::first_admin_node;
 use plantao_messages::say;
 use plantao_net::time::millis;
-use plantao_node_local::local_cluster::LocalCluster;
-use plantao_proto::admin::v1::{Proof, ProveRequest, Verdict};
+use plantao_proto::admin::v1::{ProveRequest, Verdict};
+use plantao_text::text;
 use std::time::{Duration, Instant};
 
 /// The time allowed for copies that are still being transferred.
@@ -16,15 +15,10 @@ const PROVEN_MAX: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Runs the proof and prints its verdict.
-pub(crate) async fn run_scenario(
-    cluster: &LocalCluster,
-    figures: &mut DemoFigures,
-    printer: &Printer,
-) -> anyhow::Result<()> {
-    let lang = printer.lang;
-    printer.print_step(&say!(lang, "demo-proof-step"));
-    let operator = Cluster::open(&cluster.context("operador"), &ConnectOptions::default())?;
-    let node = operator.admin_nodes().first().context("the cluster has no admin endpoint")?.clone();
+pub(super) async fn run_scenario(demo: &mut Demo<'_>) -> anyhow::Result<()> {
+    let Demo { printer, lang, .. } = *demo;
+    printer.print_step(text!("demo-proof-step"));
+    let node = first_admin_node(demo.cluster)?;
     let started_at = Instant::now();
     let proof = loop {
         let asked = node.prove(ProveRequest::default(), |_| {}).await;
@@ -43,36 +37,24 @@ pub(crate) async fn run_scenario(
             [holder.held_chunks, holder.lost_chunks + holder.awaited_chunks].map(|it| printer.format_number(it));
         let chunks =
             say!(lang, "demo-holder", chunks = held, proved = holder.proved, challenged = holder.challenged, missing);
-        printer.print_detail(&format!("{} ({}, {place}): {chunks}", holder.name, holder.medium));
+        printer.print_detail(format!("{} ({}, {place}): {chunks}", holder.name, holder.medium));
     }
-    let verdict = match proof.verdict() {
-        Verdict::Holds => say!(lang, "demo-holds"),
-        Verdict::HoldsSimulated => say!(lang, "demo-holds-simulated"),
-        Verdict::DoesNotHold | Verdict::Unspecified => say!(lang, "demo-does-not-hold"),
+    let (verdict, verdict_in_json) = match proof.verdict() {
+        Verdict::Holds => (say!(lang, "demo-holds"), "holds"),
+        Verdict::HoldsSimulated => (say!(lang, "demo-holds-simulated"), "holds (simulated media)"),
+        Verdict::DoesNotHold | Verdict::Unspecified => (say!(lang, "demo-does-not-hold"), "does not hold"),
     };
-    printer.print_detail(&printer.with_duration(&verdict, Duration::from_millis(proof.took_ms)));
-    let held = proof.verdict() == Verdict::HoldsSimulated;
-    figures.record_claim(
-        "proof_321",
-        held,
-        say!(lang, "demo-with-findings", verdict, count = printer.format_number(proof.findings_total)),
-    );
-    figures.proof = Some(proof_figures(&proof, started_at.elapsed()));
-    Ok(())
-}
-
-fn proof_figures(proof: &Proof, waited: Duration) -> ProofFigures {
-    ProofFigures {
-        verdict: match proof.verdict() {
-            Verdict::Holds => "holds",
-            Verdict::HoldsSimulated => "holds (simulated media)",
-            Verdict::DoesNotHold | Verdict::Unspecified => "does not hold",
-        },
+    printer.print_detail(printer.with_duration(&verdict, Duration::from_millis(proof.took_ms)));
+    let text = say!(lang, "demo-with-findings", verdict, count = printer.format_number(proof.findings_total));
+    demo.figures.record_claim("proof_321", proof.verdict() == Verdict::HoldsSimulated, text);
+    demo.figures.proof = Some(ProofFigures {
+        verdict: verdict_in_json,
         findings: proof.findings_total,
         images: proof.objects.iter().find(|of| of.kind == "images").map_or(0, |of| of.objects),
         challenged: proof.holders.iter().map(|holder| u64::from(holder.challenged)).sum(),
         proved: proof.holders.iter().map(|holder| u64::from(holder.proved)).sum(),
         took_ms: proof.took_ms,
-        waited_ms: millis(waited),
-    }
+        waited_ms: millis(started_at.elapsed()),
+    });
+    Ok(())
 }
