@@ -3,6 +3,7 @@
 
 use super::bootstrap::{init, unseal};
 use super::common::console::Console;
+use super::common::help::{localize_help, parse_command_line};
 use super::common::{examples, exit};
 use super::inspect::{directory, log_copies};
 use super::run::{check_config, daemon, probe};
@@ -92,7 +93,7 @@ const IDLE_THREAD_TIME_MAX: Duration = Duration::from_millis(20);
 pub fn main() -> ExitCode {
     let words = Vec::from_iter(std::env::args_os());
     let console = Console::install(choose_language(&words));
-    let arguments: Arguments = super::common::help::parse_command_line(&words, console.lang);
+    let arguments: Arguments = parse_command_line(&words, console.lang);
     set_language_and_zone(&arguments.command, &words, console);
     let report = |error: &anyhow::Error| print_error(error, &arguments.command, console);
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -104,6 +105,7 @@ pub fn main() -> ExitCode {
         Ok(runtime) => runtime,
         Err(error) => return report(&anyhow::Error::new(error).context(Phrase("server-runtime-not-start"))),
     };
+    let english_help = || localize_help(Arguments::command(), Lang::En);
     let result = match &arguments.command {
         Command::CheckConfig(arguments) => return check_config::run(arguments),
         Command::Run(arguments) => runtime.block_on(daemon::run(arguments)),
@@ -124,24 +126,16 @@ pub fn main() -> ExitCode {
         Command::Thumbnail => plantao_node_store::chunks::thumbnail::run_thumbnail_child().map_err(Into::into),
         Command::Unseal(arguments) => unseal::run(arguments),
         Command::Quorum(arguments) => return quorum::run(arguments).unwrap_or_else(|error| report(&error)),
-        Command::Completion(arguments) => {
-            man_pages::print_completion(arguments, super::common::help::localize_help(Arguments::command(), Lang::En))
-        }
-        Command::Man(arguments) => {
-            man_pages::write_man_pages(arguments, super::common::help::localize_help(Arguments::command(), Lang::En))
-        }
+        Command::Completion(arguments) => man_pages::print_completion(arguments, english_help()),
+        Command::Man(arguments) => man_pages::write_man_pages(arguments, english_help()),
         Command::Demo(options) => {
-            return runtime
-                .block_on(plantao_node_demo::run(options.clone(), console.lang))
-                .unwrap_or_else(|error| report(&error));
+            let ended = runtime.block_on(plantao_node_demo::run(options.clone(), console.lang));
+            return ended.unwrap_or_else(|error| report(&error));
         }
     };
     // A node that stops or fails while it reads its rows must not linger until that read has finished.
     runtime.shutdown_timeout(RUNTIME_SHUTDOWN_TIMEOUT);
-    match result {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => report(&error),
-    }
+    result.map_or_else(|error| report(&error), |()| ExitCode::SUCCESS)
 }
 
 /// Sets the language of this process's messages, and the time zone for the commands that print an archive's times.

@@ -7,6 +7,7 @@
 
 use super::common::ConfigArguments;
 use super::key_store::{KeyStore, KeyStoreContents, LockingStage, UnlockSecret, UnlockedKeyStore, check_active_swap};
+use crate::common::protect_memory;
 use anyhow::{Context as _, ensure};
 use futures_util::{StreamExt as _, stream};
 use plantao_messages::Lang;
@@ -17,7 +18,7 @@ use plantao_net::transport::{Leaf, TimeFloor};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_base::work::run_possibly_blocking;
-use plantao_node_ops::lock::{KeyStoreState, UnlockClient};
+use plantao_node_ops::lock::{KeyStoreState, UnlockClient, UnlockServerAddress};
 use plantao_node_ops::maintenance::{dns_cache, time_floor};
 use plantao_node_store::storage::directory_lock::DirectoryLock;
 use plantao_node_store::storage::fs::DataDir;
@@ -56,8 +57,7 @@ struct UnlockService {
 
 /// Runs until the lock is turned off.
 pub(super) async fn run(arguments: &UnlockArguments) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process_protection::protect_process_memory()
-        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    protect_memory()?;
     let key_store = KeyStore::find(&arguments.config.config)?.context(NOT_LOCKED)?;
     key_store.create_memory_folder()?;
     if arguments.mount {
@@ -65,9 +65,8 @@ pub(super) async fn run(arguments: &UnlockArguments) -> anyhow::Result<()> {
     }
     let config = arguments.config.load()?;
     plantao_node_ops::telemetry::start_logs(&config.log.level, config.log.format)?;
-    let _only = DirectoryLock::acquire(&key_store.folder.path.join("service"))
-        .ok()
-        .context(Phrase("server-service-runs-already"))?;
+    let only = DirectoryLock::acquire(&key_store.folder.path.join("service"));
+    let _only = only.ok().context(Phrase("server-service-runs-already"))?;
     let socket = key_store.folder.socket();
     let _ = std::fs::remove_file(&socket);
     let listener = UnixListener::bind(&socket)?;
@@ -127,16 +126,12 @@ impl UnlockService {
         let unlock_client = unlock_client(&self.config, &sealed.seed).map_err(failed)?;
         for unlock_server in &sealed.unlock_servers {
             match unlock_client.request_secret(unlock_server, self.key_store.router_mac_addresses(), attempt).await {
-                Ok(secret)
-                    if self
-                        .key_store
-                        .unlock_with(UnlockSecret::UnlockServer(unlock_server.node, &secret))
-                        .map_err(failed)?
-                        .is_some() =>
-                {
-                    return Ok(());
+                Ok(secret) => {
+                    let secret = UnlockSecret::UnlockServer(unlock_server.node, &secret);
+                    if self.key_store.unlock_with(secret).map_err(failed)?.is_some() {
+                        return Ok(());
+                    }
                 }
-                Ok(_) => {}
                 // A person has unlocked the server with the unlock code in the meantime.
                 Err(_) if self.key_store.is_unlocked() => return Ok(()),
                 // Stop here: the other unlock servers would refuse too, and each would send an e-mail.
@@ -193,13 +188,11 @@ impl UnlockService {
 
     fn key_store_state(&self, open: &UnlockedKeyStore<'_>, fault: Option<String>) -> KeyStoreState {
         let UnlockedKeyStore { sealed, contents, .. } = open;
-        let unlock_servers = sealed
-            .unlock_servers
-            .iter()
-            .filter_map(|one| Some((one.clone(), *contents.unlock_server_secrets.get(&one.node)?)));
+        let with_secret =
+            |one: &UnlockServerAddress| Some((one.clone(), *contents.unlock_server_secrets.get(&one.node)?));
         KeyStoreState {
             seed: sealed.seed,
-            unlock_servers: unlock_servers.collect(),
+            unlock_servers: sealed.unlock_servers.iter().filter_map(with_secret).collect(),
             routers: self.key_store.router_mac_addresses(),
             has_portable_router: KeyStore::has_portable_router(),
             unlock_id: open.unlock_id,
@@ -228,9 +221,8 @@ fn operator_identity_of(key: &Path) -> Option<String> {
 /// Builds the client that asks the unlock servers. It needs nothing from inside the key store.
 pub(super) fn unlock_client(config: &Config, seed: &[u8; 32]) -> anyhow::Result<UnlockClient> {
     let cluster = NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity_file())?.cluster_name;
-    Ok(UnlockClient {
-        tls: plantao_net::pki::locked_server_tls(seed, &cluster, &config.tls.roots, time_floor(config))?,
-    })
+    let tls = plantao_net::pki::locked_server_tls(seed, &cluster, &config.tls.roots, time_floor(config))?;
+    Ok(UnlockClient { tls })
 }
 
 pub(super) fn now_ms(config: &Config) -> i64 {

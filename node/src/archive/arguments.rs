@@ -2,6 +2,7 @@
 //! and the progress output. The module `losses` reports what is missing from the opened copy.
 
 use super::{erasures, timelines};
+use crate::bootstrap::unseal::obtain_recovery_key;
 use crate::common::console::Console;
 use plantao_net::time::{ZONE_DEFAULT, format_rfc3339, parse_in_zone};
 use plantao_node_base::clock::{Clock as _, SystemClock};
@@ -27,13 +28,8 @@ pub(crate) struct ArchiveArguments {
     pub(crate) recovery_file: Option<PathBuf>,
     #[arg(long, value_name = "TIME", requires = "from", value_parser = parse_past_time, help = "help-server-archived-archive-at")]
     pub(crate) at: Option<i64>,
-    #[arg(
-        long = "history",
-        value_name = "ID",
-        requires = "from",
-        help = "help-server-archived-archive-history",
-        id = "history"
-    )]
+    #[arg(id = "history", long = "history", value_name = "ID", requires = "from")]
+    #[arg(help = "help-server-archived-archive-history")]
     pub(crate) timeline: Option<String>,
     #[arg(long, help = "help-server-archived-archive-accept-loss")]
     pub(crate) accept_loss: bool,
@@ -43,11 +39,7 @@ pub(crate) struct ArchiveArguments {
 
 impl ArchiveArguments {
     pub(crate) fn recovery_key(&self) -> anyhow::Result<RecoveryKey> {
-        crate::bootstrap::unseal::obtain_recovery_key(
-            self.recovery_file.as_deref(),
-            Phrase("server-add-recovery-file-file").local(),
-            Console::current(),
-        )
+        obtain_recovery_key(self.recovery_file.as_deref(), Phrase("server-add-recovery-file-file"))
     }
 
     pub(crate) fn open_archives(&self, recovery_key: &RecoveryKey, runtime: &Handle) -> anyhow::Result<ArchiveSources> {
@@ -87,9 +79,13 @@ pub(crate) fn display_time_zone() -> Result<jiff::tz::TimeZone, jiff::Error> {
     plantao_net::time::find_zone(std::env::var("PLANTAO_ZONE").as_deref().unwrap_or(ZONE_DEFAULT))
 }
 
-pub(crate) fn parse_past_time(text: &str) -> Result<i64, String> {
+pub(crate) fn parse_time_ms(text: &str) -> Result<i64, String> {
     let zone = display_time_zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
-    let at_ms = parse_in_zone(text, &zone).ok_or(Phrase("server-write-as-2026-12-22").local())?;
+    Ok(parse_in_zone(text, &zone).ok_or(Phrase("server-write-as-2026-12-22").local())?)
+}
+
+pub(crate) fn parse_past_time(text: &str) -> Result<i64, String> {
+    let at_ms = parse_time_ms(text)?;
     if at_ms > SystemClock.now().millis() {
         return Err(Phrase("server-time-in-future").to_string());
     }

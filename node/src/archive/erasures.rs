@@ -1,5 +1,6 @@
 //! The erasure lists of `restore` and `extract`: reads `--erasures`, and reports what the lists removed and what time they cover.
 
+use crate::common::console::{write_count, write_line};
 use anyhow::Context;
 use plantao_net::archive::{ErasureList, PublicKey};
 use plantao_net::time::format_rfc3339;
@@ -7,7 +8,6 @@ use plantao_node_ops::backup::archive::ErasureLists;
 use plantao_node_rules::ClusterId;
 use plantao_node_store::storage::fs::read_bounded;
 use plantao_text::text;
-use std::io::Write;
 use std::path::PathBuf;
 
 /// Adds the lists in these files.
@@ -32,13 +32,8 @@ pub(crate) fn add_erasure_list_files(
 /// # Errors
 /// The standard output fails.
 pub(crate) fn print_erasure_summary(erasures: &ErasureLists, erased: u64, hidden: u64) -> std::io::Result<()> {
-    let mut out = std::io::stdout();
     let until = format_rfc3339(erasures.until_ms).unwrap_or_default();
-    if erased > 0 {
-        writeln!(out, "{}", text!("server-patients-who-erased-later-stay", erased))?;
-    }
-    if hidden > 0 {
-        writeln!(out, "{}", text!("server-patients-hidden", hidden))?;
-    }
-    writeln!(out, "{}", text!("server-erasures-known-up", until))
+    write_count(erased, text!("server-patients-who-erased-later-stay", erased))?;
+    write_count(hidden, text!("server-patients-hidden", hidden))?;
+    write_line(text!("server-erasures-known-up", until))
 }

@@ -3,6 +3,7 @@
 
 use super::arguments::ProgressPrinter;
 use super::{ChunkScan, ChunkVisitor, restic, timelines};
+use crate::common::console::{write_count, write_line};
 use anyhow::Result;
 use plantao_json::{Object, object};
 use plantao_net::archive::chunk_path;
@@ -11,7 +12,6 @@ use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, chunks_of_
 use plantao_node_rules::rows::{ImageRow, prefix};
 use plantao_node_rules::{ChunkId, ImageId, View, rows};
 use plantao_text::{Text, text};
-use std::io::Write as _;
 
 impl ChunkScan {
     /// Calls `visit` for each chunk of all images, documents and backups of computers.
@@ -97,16 +97,13 @@ impl BackupCopyLosses {
     }
 
     pub(crate) fn print(&self, sources: &ArchiveSources) -> std::io::Result<()> {
-        let mut out = std::io::stdout();
         timelines::describe_chosen_timeline(sources);
-        self.damaged.iter().try_for_each(|path| writeln!(out, "{}", text!("server-damaged-path", path)))?;
-        self.lost.iter().try_for_each(|what| writeln!(out, "{}", text!("server-lost", what)))?;
-        if self.lost_keys > 0 {
-            writeln!(out, "{}", text!("server-patients-no-key-and-unreadable", lost_keys = self.lost_keys))?;
-        }
+        self.damaged.iter().try_for_each(|path| write_line(text!("server-damaged-path", path)))?;
+        self.lost.iter().try_for_each(|what| write_line(text!("server-lost", what)))?;
+        write_count(self.lost_keys, text!("server-patients-no-key-and-unreadable", lost_keys = self.lost_keys))?;
         self.print_file_warnings();
         for (place, count) in &self.outboxes {
-            writeln!(out, "{}", text!("server-warning-requests-of-provisional-work", count, place))?;
+            write_line(text!("server-warning-requests-of-provisional-work", count, place))?;
         }
         Ok(())
     }

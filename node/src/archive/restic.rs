@@ -31,11 +31,8 @@ pub(super) fn visit_backup_chunks(
             for file in files {
                 let lost = scan.scan_file(view, chunks_of_upload(view, file.upload)?, visit)?;
                 if !lost.is_empty() && file.number < copied_below {
-                    sources.record_loss([text!(
-                        "server-of-backups",
-                        file = repository_path(file.file),
-                        name = computer.name
-                    )]);
+                    let file = repository_path(file.file);
+                    sources.record_loss([text!("server-of-backups", file, name = computer.name)]);
                     scan.lost_chunks.extend(lost);
                 } else if !lost.is_empty() {
                     scan.unfinished += 1;
@@ -68,10 +65,8 @@ pub(crate) fn read_repository_file(
         }
     }
     let is_right = file.kind == FileKind::Config || sha256(&bytes) == file.sha256;
-    ensure!(
-        is_right,
-        text!("server-of-restored-with-different-content", file = repository_path(file), name = computer.name)
-    );
+    let name = &computer.name;
+    ensure!(is_right, text!("server-of-restored-with-different-content", file = repository_path(file), name));
     Ok(Some(bytes))
 }
 

@@ -13,8 +13,7 @@ const SINCE_ISSUED_SECONDS_MAX: i64 = 3 * 86_400;
 
 /// Returns why the date looks wrong, if it does. Both arguments are Unix seconds.
 fn implausible_date_reason(now: i64, certificate_not_before: i64) -> Option<String> {
-    let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| seconds.to_string());
-    let valid_from = moment(certificate_not_before);
+    let valid_from = format_date(certificate_not_before);
     if now < EARLIEST_PLAUSIBLE_DATE {
         Some(Phrase("server-program-newer").to_string())
     } else if now < certificate_not_before {
@@ -32,11 +31,9 @@ fn implausible_date_reason(now: i64, certificate_not_before: i64) -> Option<Stri
 /// The person says that the date is wrong.
 pub(crate) fn confirm_date(now: i64, certificate_not_before: i64) -> anyhow::Result<()> {
     let Some(why) = implausible_date_reason(now, certificate_not_before) else { return Ok(()) };
-    let date = format_rfc3339(now.saturating_mul(1_000)).unwrap_or_else(|| now.to_string());
     let mut stderr = std::io::stderr().lock();
-    writeln!(stderr, "{}", text!("server-clock-of-server-says", date, why))?;
-    let advice = Phrase("server-cluster-takes-time-from-clock").local();
-    writeln!(stderr, "{}", advice)?;
+    writeln!(stderr, "{}", text!("server-clock-of-server-says", date = format_date(now), why))?;
+    writeln!(stderr, "{}", Phrase("server-cluster-takes-time-from-clock").local())?;
     if !std::io::stdin().is_terminal() {
         return Ok(());
     }
@@ -47,6 +44,10 @@ pub(crate) fn confirm_date(now: i64, certificate_not_before: i64) -> anyhow::Res
     let is_right = matches!(answer.trim().to_lowercase().as_str(), "y" | "yes" | "s" | "sim");
     ensure!(is_right, Phrase("server-nothing-created"));
     Ok(())
+}
+
+fn format_date(seconds: i64) -> String {
+    format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| seconds.to_string())
 }
 
 #[cfg(test)]

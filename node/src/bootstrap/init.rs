@@ -5,6 +5,7 @@
 
 use super::date_check;
 use crate::common::ConfigArguments;
+use crate::common::console::write_line;
 use anyhow::{Context, bail, ensure};
 use bytes::Bytes;
 use plantao_net::identity::Identity;
@@ -22,6 +23,7 @@ use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{
     KeySlot, KeySlotFile, NewClusterKeys, RecoveryKey, RootKey, StorageCipher, StorageKey,
 };
+use plantao_node_store::storage::directory_lock::DirectoryLock;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_text::{Phrase, text};
@@ -57,14 +59,8 @@ pub async fn run(arguments: &InitArguments) -> anyhow::Result<()> {
     let certificate = load_certificates(&config, &platform.clock)?.status().borrow().not_before;
     date_check::confirm_date(platform.clock.now().millis().div_euclid(1_000), certificate)?;
     let identity = create_cluster(&config, &arguments.cluster, &arguments.recovery_file, &platform).await?;
-    writeln!(
-        std::io::stdout().lock(),
-        "cluster {} ({}) created; this is node 1 ({})",
-        identity.cluster_name,
-        identity.cluster,
-        identity.name
-    )?;
-    Ok(())
+    let NodeIdentity { cluster_name, cluster, name, .. } = identity;
+    Ok(write_line(format_args!("cluster {cluster_name} ({cluster}) created; this is node 1 ({name})"))?)
 }
 
 /// Creates the first node of a new cluster called `cluster`, and writes its recovery key to `recovery_file`.
@@ -98,10 +94,7 @@ pub(crate) async fn create_cluster_with(
         other => bail!(text!("server-certificate-says", other, cluster)),
     }
     ensure!(config.slots.root.is_some(), NO_ROOT_SLOT);
-    let data_dir = DataDir::new(&config.node.data_dir);
-    data_dir.create().context(Phrase("server-data-directory-cannot-made"))?;
-    let lock = data_dir.lock().context(Phrase("server-data-directory-in-use"))?;
-    ensure!(!data_dir.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    let (data_dir, lock) = lock_new_data_dir(config)?;
     ensure!(!data_dir.restoring_marker().exists(), Phrase("server-restore-interrupted-here"));
     let cost = passphrase_cost(config)?;
 
@@ -149,6 +142,15 @@ pub(crate) async fn create_cluster_with(
     Ok(identity)
 }
 
+/// Creates and locks the data directory of a new node.
+pub(crate) fn lock_new_data_dir(config: &Config) -> anyhow::Result<(DataDir, DirectoryLock)> {
+    let data_dir = DataDir::new(&config.node.data_dir);
+    data_dir.create().context(Phrase("server-data-directory-cannot-made"))?;
+    let lock = data_dir.lock().context(Phrase("server-data-directory-in-use"))?;
+    ensure!(!data_dir.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    Ok((data_dir, lock))
+}
+
 /// Writes both slots of a first node, with a new storage key.
 pub(crate) fn create_key_slots(
     config: &Config,
@@ -162,13 +164,8 @@ pub(crate) fn create_key_slots(
     let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
     let slots = DataDir::new(&config.node.data_dir).slots_dir();
     let storage = StorageKey::generate(entropy);
-    KeySlotFile::new(&slots, "storage").store(&KeySlot::wrap_storage_key(
-        &storage,
-        place,
-        &storage_secret,
-        cost,
-        entropy,
-    )?)?;
+    let slot = KeySlot::wrap_storage_key(&storage, place, &storage_secret, cost, entropy)?;
+    KeySlotFile::new(&slots, "storage").store(&slot)?;
     KeySlotFile::new(&slots, "root").store(&KeySlot::wrap_root_key(root, place, &root_secret, cost, entropy)?)?;
     Ok(Arc::new(StorageCipher::new(storage, identity.cluster, identity.node, entropy)))
 }
@@ -183,15 +180,10 @@ pub(crate) fn describe_first_node(config: &Config) -> (Member, NodeDescription) 
 pub(crate) fn write_recovery_key(path: &std::path::Path, recovery_key: &RecoveryKey) -> anyhow::Result<()> {
     let text = recovery_key.to_text();
     if path.as_os_str() == "-" {
-        writeln!(std::io::stdout().lock(), "{}", text.as_str())?;
-        return Ok(());
+        return Ok(write_line(text.as_str())?);
     }
-    let mut file = std::fs::OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(path)
-        .with_context(|| text!("server-recovery-key-cannot-written", path))?;
+    let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(path);
+    let mut file = file.with_context(|| text!("server-recovery-key-cannot-written", path))?;
     writeln!(file, "{}", text.as_str())?;
     file.sync_all().context(Phrase("server-recovery-key-cannot-synced"))
 }

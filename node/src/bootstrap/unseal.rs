@@ -3,6 +3,7 @@
 
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
+use crate::common::console::write_line;
 use crate::common::node_directory::{LogReplayExtent, StoppedNodeDirectory};
 use anyhow::{Context, ensure};
 use plantao_formats::text_file;
@@ -14,7 +15,7 @@ use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{KeySlot, KeySlotFile, RecoveryKey};
 use plantao_node_store::storage::fs::{DataDir, read_bounded};
 use plantao_text::{Phrase, text};
-use std::io::{IsTerminal as _, Write};
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
@@ -50,16 +51,12 @@ pub(crate) fn parse_recovery_key(text: &str) -> anyhow::Result<RecoveryKey> {
 }
 
 /// Reads the recovery key from `file` or from the terminal. `why` is the error message if there is neither.
-pub(crate) fn obtain_recovery_key(
-    file: Option<&Path>,
-    why: &'static str,
-    console: Console,
-) -> anyhow::Result<RecoveryKey> {
+pub(crate) fn obtain_recovery_key(file: Option<&Path>, why: Phrase) -> anyhow::Result<RecoveryKey> {
     if let Some(file) = file {
         return read_recovery_key(file);
     }
-    ensure!(std::io::stdin().is_terminal(), why);
-    let typed = Zeroizing::new(rpassword::prompt_password(say!(console.lang, "install-ask-paper"))?);
+    ensure!(std::io::stdin().is_terminal(), why.local());
+    let typed = Zeroizing::new(rpassword::prompt_password(say!(Console::current().lang, "install-ask-paper"))?);
     parse_recovery_key(&typed)
 }
 
@@ -75,11 +72,8 @@ pub fn run(arguments: &UnsealArguments) -> anyhow::Result<()> {
     let source = config.slots.root.as_ref().context(Phrase("server-slots-root-not-configured-names-secret"))?;
     let secret = read_key_slot_secret(&config, source)?;
     let cost = passphrase_cost(&config)?;
-    let recovery_key = obtain_recovery_key(
-        arguments.recovery_file.as_deref(),
-        Phrase("server-add-recovery-file-file").local(),
-        Console::current(),
-    )?;
+    let recovery_key =
+        obtain_recovery_key(arguments.recovery_file.as_deref(), Phrase("server-add-recovery-file-file"))?;
     let (view, _) = node.rows_with_log_applied(LogReplayExtent::WholeLog)?;
     let slot = rows::recovery_slot(&view)?.context(Phrase("server-node-not-received-encrypted-root"))?;
     let root = KeySlot::decode(slot.as_bytes())?
@@ -101,10 +95,5 @@ pub fn run(arguments: &UnsealArguments) -> anyhow::Result<()> {
     let before = file.load().map_or(0, |loaded| loaded.slot.owner().serial);
     let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: before.saturating_add(1) };
     file.store(&KeySlot::wrap_root_key(&root, place, &secret, cost, &SystemEntropy)?)?;
-    writeln!(
-        std::io::stdout().lock(),
-        "{}",
-        text!("server-node-root-key-again-start", node = identity.node, name = identity.name)
-    )?;
-    Ok(())
+    Ok(write_line(text!("server-node-root-key-again-start", node = identity.node, name = identity.name))?)
 }

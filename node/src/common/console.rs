@@ -28,6 +28,16 @@ pub(crate) fn json_header(kind: &str) -> Object {
     object! { schema_version: u32 = 1, kind: &str = kind }
 }
 
+/// Writes a line to standard output. Unlike [`Console::print_line`], it fails on a closed pipe.
+pub(crate) fn write_line(line: impl Display) -> std::io::Result<()> {
+    writeln!(std::io::stdout(), "{line}")
+}
+
+/// Writes a line that reports `count` items, unless there are none.
+pub(crate) fn write_count(count: u64, line: impl Display) -> std::io::Result<()> {
+    if count > 0 { write_line(line) } else { Ok(()) }
+}
+
 /// Prints results and asks questions, on a terminal or through pipes.
 #[derive(Clone, Copy, Debug)]
 pub struct Console {
@@ -67,16 +77,13 @@ impl Console {
     }
 
     /// Returns the value of `flag`, or else asks `question`. An empty answer or no input selects the default.
-    pub(crate) fn flag_or_prompt<T>(
+    pub(crate) fn flag_or_prompt<T: FromStr<Err: Display>>(
         self,
         flag: &str,
         value: Option<T>,
         question: &str,
         default: Option<String>,
-    ) -> anyhow::Result<T>
-    where
-        T: FromStr<Err: Display>,
-    {
+    ) -> anyhow::Result<T> {
         if let Some(value) = value {
             return Ok(value);
         }

@@ -2,19 +2,20 @@
 //! node must never vote with such a log, but the entries that the log marks as committed are committed.
 
 use crate::common::ownership::ChownOnDrop;
-use anyhow::Context;
+use anyhow::{Context, Result};
 use plantao_node_app::app::{decrypt_storage_key, state_owner};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::consensus::log_store::proposal_in_payload;
 use plantao_node_rules::codec;
-use plantao_node_rules::{ClusterId, LogId, Overlay, rows};
+use plantao_node_rules::{LogId, Overlay, rows};
 use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::outbox::OutboxFileName;
 use plantao_node_store::storage::directory_lock::DirectoryLock;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::open_state;
+use plantao_node_store::storage::open_state::StateOptions;
 use plantao_node_store::storage::snapshot::SnapshotStore;
 use plantao_node_store::storage::state::StateStore;
 use plantao_node_store::storage::wal::SalvagedLog;
@@ -23,7 +24,6 @@ use plantao_text::{Phrase, Text, text};
 use std::sync::Arc;
 
 pub(crate) struct StoppedNodeDirectory {
-    pub(crate) cluster: ClusterId,
     pub(crate) identity: NodeIdentity,
     state: Arc<dyn StateStore>,
     data: DataDir,
@@ -51,27 +51,20 @@ pub(crate) enum LogReplayExtent {
 
 impl StoppedNodeDirectory {
     /// Opens the directory. `in_use` is the error message if a node is running on it.
-    pub(crate) fn open(config: &Config, in_use: &'static str) -> anyhow::Result<Self> {
+    pub(crate) fn open(config: &Config, in_use: &'static str) -> Result<Self> {
         let data_dir = DataDir::new(&config.node.data_dir);
         let keep_owner = ChownOnDrop::for_directory(&data_dir);
         let lock = data_dir.lock().context(in_use)?;
-        let identity = NodeIdentity::load(&data_dir.identity_file()).context(Phrase("server-not-node-directory"))?;
-        let key = decrypt_storage_key(config, &data_dir, &identity)?;
-        let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
+        let identity = load_node_identity(&data_dir)?;
+        let seal = open_cipher(config, &data_dir, &identity)?;
         let snapshots = SnapshotStore::open(&data_dir.snapshots_dir(), seal.clone())?;
-        let options = open_state::StateOptions {
-            dir: data_dir.state_dir(),
-            owner: state_owner(&identity),
-            engine: config.storage.engine,
-            cipher: seal.clone(),
-            schema: rows::SCHEMA,
-        };
+        let options = state_options(config, &identity, &seal);
         let state = open_state::open(&options, &snapshots).context(Phrase("server-state-cannot-opened"))?.store;
-        Ok(Self { cluster: identity.cluster, identity, state, data: data_dir, seal, _lock: lock, _owner: keep_owner })
+        Ok(Self { identity, state, data: data_dir, seal, _lock: lock, _owner: keep_owner })
     }
 
     /// Counts the provisional requests and refused files, which exist only in this directory.
-    pub(crate) fn outbox_request_count(&self) -> anyhow::Result<usize> {
+    pub(crate) fn outbox_request_count(&self) -> Result<usize> {
         let files = match std::fs::read_dir(self.data.outbox_dir()) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),
             files => files.context(Phrase("server-outbox-cannot-read"))?,
@@ -84,7 +77,7 @@ impl StoppedNodeDirectory {
     pub(crate) fn rows_with_log_applied(
         &self,
         extent: LogReplayExtent,
-    ) -> anyhow::Result<(Overlay<'_, dyn StateStore>, UnappliedLogEntries)> {
+    ) -> Result<(Overlay<'_, dyn StateStore>, UnappliedLogEntries)> {
         let mut view = Overlay::new(&*self.state);
         let mut next = self.state.meta().applied.map_or(0, |id| id.index + 1);
         let mark = Watermark::open(&self.data.watermark_file()).ok().map(|watermark| watermark.position());
@@ -105,4 +98,20 @@ impl StoppedNodeDirectory {
             .then(|| text!("server-entries-to-of-log", next, committed_end = log.committed_end - 1));
         Ok((view, UnappliedLogEntries { uncertain: log.end.saturating_sub(next.max(log.committed_end)), gap }))
     }
+}
+
+pub(crate) fn load_node_identity(data: &DataDir) -> Result<NodeIdentity> {
+    NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))
+}
+
+/// Opens the storage slot, and returns the cipher of the node's files.
+pub(crate) fn open_cipher(config: &Config, data: &DataDir, identity: &NodeIdentity) -> Result<Arc<StorageCipher>> {
+    let key = decrypt_storage_key(config, data, identity)?;
+    Ok(Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy)))
+}
+
+pub(crate) fn state_options(config: &Config, identity: &NodeIdentity, seal: &Arc<StorageCipher>) -> StateOptions {
+    let dir = DataDir::new(&config.node.data_dir).state_dir();
+    let owner = state_owner(identity);
+    StateOptions { dir, owner, engine: config.storage.engine, cipher: seal.clone(), schema: rows::SCHEMA }
 }

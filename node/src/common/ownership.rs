@@ -11,7 +11,7 @@
 use plantao_net::system::shell::shell_quote;
 use plantao_node_app::config::{Config, LoadError};
 use plantao_node_store::crypto::SlotSource;
-use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::fs::{DataDir, TEMPORARY_SUFFIX};
 use rustix::fs::{Access, AtFlags, CWD, accessat};
 use rustix::process::geteuid;
 use std::fs::{self, Metadata};
@@ -83,10 +83,8 @@ impl SystemUser {
             let plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.'));
             (number.parse() == Ok(id) && plain && !name.starts_with('-')).then(|| (name.to_owned(), own.parse().ok()))
         });
-        match found {
-            Some((name, own)) => Self { id, group: own.unwrap_or(group), name: Some(name) },
-            None => Self { id, group, name: None },
-        }
+        let (name, own) = found.unzip();
+        Self { id, group: own.flatten().unwrap_or(group), name }
     }
 
     fn owner_of(metadata: &Metadata) -> Self {
@@ -95,10 +93,7 @@ impl SystemUser {
 
     /// Formats the user and group as an argument of `chown`.
     fn chown_argument(&self) -> String {
-        match &self.name {
-            Some(name) => format!("{name}:"),
-            None => format!("{}:{}", self.id, self.group),
-        }
+        self.name.as_ref().map_or_else(|| format!("{}:{}", self.id, self.group), |name| format!("{name}:"))
     }
 }
 
@@ -108,8 +103,7 @@ fn read_passwd() -> String {
 
 /// Returns the uid that would own a new file in `directory`. A container or a network disk may map root to another user.
 fn new_file_owner(directory: &Path) -> io::Result<u32> {
-    let path =
-        directory.join(format!("owner.{}{}", std::process::id(), plantao_node_store::storage::fs::TEMPORARY_SUFFIX));
+    let path = directory.join(format!("owner.{}{}", std::process::id(), TEMPORARY_SUFFIX));
     let made = fs::OpenOptions::new().write(true).create_new(true).open(&path)?;
     let owner = made.metadata().map(|metadata| metadata.uid());
     fs::remove_file(&path)?;
@@ -129,15 +123,11 @@ pub(crate) fn check_user_may_run_node(config: &Config, file: &Path) -> Result<()
             return Ok(());
         }
         let owner = SystemUser::owner_of(&identity);
-        let program = std::env::current_exe().unwrap_or_else(|_| "plantaod".into());
-        let groups = if owner.name.is_some() { "--init-groups" } else { "--clear-groups" };
-        let command = format!(
-            "setpriv --reuid={} --regid={} {groups} {} run --config {}",
-            owner.id,
-            owner.group,
-            shell_quote(&program),
-            shell_quote(&std::path::absolute(file).unwrap_or_else(|_| file.to_owned()))
-        );
+        let program = shell_quote(&std::env::current_exe().unwrap_or_else(|_| "plantaod".into()));
+        let file = shell_quote(&std::path::absolute(file).unwrap_or_else(|_| file.to_owned()));
+        let SystemUser { id, group, name } = &owner;
+        let groups = if name.is_some() { "--init-groups" } else { "--clear-groups" };
+        let command = format!("setpriv --reuid={id} --regid={group} {groups} {program} run --config {file}");
         let take = format!("chown -R root: {}", shell_quote(data_dir.root()));
         return Err(OwnerError::Root { directory: data_dir.root().to_owned(), owner, command, take });
     }
@@ -160,39 +150,25 @@ pub(crate) fn check_user_may_run_node(config: &Config, file: &Path) -> Result<()
 
 /// If the configuration is unreadable for lack of permission, adds the command that fixes this to the error.
 pub(crate) fn explain_permission_error(error: LoadError, file: &Path) -> anyhow::Error {
-    let owner = metadata_if_denied(file, Access::READ_OK);
     let error = anyhow::Error::new(error);
-    match owner {
-        Some(owner) => {
-            let command = format!("chown {{}} {}", shell_quote(file));
-            error.context(ForeignFiles::default().error(file.to_owned(), &owner, &command))
-        }
-        None => error,
-    }
+    let Some(owner) = metadata_if_denied(file, Access::READ_OK) else { return error };
+    error.context(ForeignFiles::default().error(file.to_owned(), &owner, &format!("chown {{}} {}", shell_quote(file))))
 }
 
 /// Lists the files outside the node's directories that a start reads.
 fn files_read_at_start(config: &Config) -> impl Iterator<Item = PathBuf> {
-    let slots = [Some(&config.slots.storage), config.slots.root.as_ref()];
-    let secrets = slots.into_iter().flatten().filter_map(|source| match source {
-        SlotSource::KeyFile(path) | SlotSource::PassphraseFile(path) => Some(path.clone()),
-        // Systemd passes credentials to the service's user, so they need no check.
-        SlotSource::Credential(_) | SlotSource::Process => None,
-    });
+    // Systemd passes credentials to the service's user, so they need no check.
+    let secrets = [&config.slots.storage].into_iter().chain(&config.slots.root).filter_map(SlotSource::secret_path);
     let tls = &config.tls;
     let tls = [tls.certificate.clone(), tls.key.clone(), tls.roots.clone(), tls.revoked_file()];
-    tls.into_iter().chain(secrets.collect::<Vec<_>>())
+    tls.into_iter().chain(secrets.cloned())
 }
 
 /// Returns the metadata of `path` if this process is denied `wanted` access to it. A missing path is not a permission problem.
 fn metadata_if_denied(path: &Path, wanted: Access) -> Option<Metadata> {
-    match accessat(CWD, path, wanted, AtFlags::EACCESS) {
-        Err(rustix::io::Errno::ACCESS) => {
-            // The file itself, or the directory above it that cannot be entered.
-            path.ancestors().find_map(|path| fs::metadata(path).ok())
-        }
-        _ => None,
-    }
+    let is_denied = accessat(CWD, path, wanted, AtFlags::EACCESS) == Err(rustix::io::Errno::ACCESS);
+    // The file itself, or the directory above it that cannot be entered.
+    if is_denied { path.ancestors().find_map(|path| fs::metadata(path).ok()) } else { None }
 }
 
 #[derive(Default)]
@@ -218,15 +194,11 @@ impl ForeignFiles {
         for file in files.iter().filter(|file| file.exists()) {
             self.check_path(file, Access::READ_OK | Access::WRITE_OK);
         }
-        for directory in [
-            data.log_dir(),
-            data.state_dir(),
-            data.snapshots_dir(),
-            data.journal_dir(),
-            data.slots_dir(),
-            data.chunks_dir(),
-        ] {
-            self.check_tree_access(&directory, &data.chunks_dir());
+        let chunks = data.chunks_dir();
+        let directories =
+            [data.log_dir(), data.state_dir(), data.snapshots_dir(), data.journal_dir(), data.slots_dir()];
+        for directory in directories.iter().chain([&chunks]) {
+            self.check_tree_access(directory, &chunks);
         }
     }
 

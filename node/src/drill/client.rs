@@ -12,7 +12,7 @@ use plantao_text::Phrase;
 use sha2::{Digest as _, Sha256};
 use std::ops::Range;
 
-const LINEARIZABLE_READ: Option<v1::ReadOptions> = Some(LINEARIZABLE);
+const READ: Option<v1::ReadOptions> = Some(LINEARIZABLE);
 const SAMPLE_DIFFERS: Phrase = Phrase("drill-sample-differs");
 
 fn id_to_wire(id: &[u8; 16]) -> Bytes {
@@ -22,13 +22,9 @@ fn id_to_wire(id: &[u8; 16]) -> Bytes {
 /// Compares the sampled bookings with the restored ones, and returns how many it compared. The next two functions do likewise.
 pub(super) async fn verify_sampled_bookings(client: &Cluster, samples: &[SampledVersion]) -> anyhow::Result<u64> {
     // This call checks that the node responds even if the cluster has no bookings.
-    client.list_units(v1::ListUnitsRequest { read: LINEARIZABLE_READ, page: None }).await?;
+    client.list_units(v1::ListUnitsRequest { read: READ, page: None }).await?;
     for sample in samples {
-        let request = v1::GetAppointmentRequest {
-            read: LINEARIZABLE_READ,
-            appointment_id: id_to_wire(&sample.id),
-            content: true,
-        };
+        let request = v1::GetAppointmentRequest { read: READ, appointment_id: id_to_wire(&sample.id), content: true };
         let booking = client.get_appointment(request).await?.appointment.context(SAMPLE_DIFFERS)?;
         ensure!(sha256(&booking.document) == sample.sha256, SAMPLE_DIFFERS);
     }
@@ -37,11 +33,7 @@ pub(super) async fn verify_sampled_bookings(client: &Cluster, samples: &[Sampled
 
 pub(super) async fn verify_sampled_records(client: &Cluster, samples: &[SampledVersion]) -> anyhow::Result<u64> {
     for sample in samples {
-        let request = v1::GetRecordRequest {
-            read: LINEARIZABLE_READ,
-            record_id: id_to_wire(&sample.id),
-            version: sample.version,
-        };
+        let request = v1::GetRecordRequest { read: READ, record_id: id_to_wire(&sample.id), version: sample.version };
         ensure!(sha256(&client.get_record(request).await?.document) == sample.sha256, SAMPLE_DIFFERS);
     }
     Ok(samples.len() as u64)
@@ -54,8 +46,7 @@ pub(super) async fn verify_sampled_images(client: &Cluster, samples: &[SampledVe
             digest.update(bytes);
             Ok(())
         };
-        let request =
-            v1::ReadImageRequest { read: LINEARIZABLE_READ, image_id: id_to_wire(&sample.id), ..Default::default() };
+        let request = v1::ReadImageRequest { read: READ, image_id: id_to_wire(&sample.id), ..Default::default() };
         Box::pin(client.read_image(request, sink)).await?;
         ensure!(digest.finalize() == sample.sha256, SAMPLE_DIFFERS);
     }
@@ -70,13 +61,7 @@ pub(super) async fn cancel_day_and_undo(
     at_ms: i64,
 ) -> anyhow::Result<()> {
     let of = Some(v1::list_appointments_request::Of::UnitId(id_to_wire(&unit)));
-    let day = v1::ListAppointmentsRequest {
-        read: LINEARIZABLE_READ,
-        of,
-        from_ms: day_ms.start,
-        to_ms: day_ms.end,
-        page: None,
-    };
+    let day = v1::ListAppointmentsRequest { read: READ, of, from_ms: day_ms.start, to_ms: day_ms.end, page: None };
     let before: Vec<v1::Appointment> = client.appointments(day.clone()).try_collect().await?;
     for booking in before.iter().filter(|booking| booking.state() == v1::AppointmentState::Booked) {
         let request = v1::ChangeAppointmentStateRequest {
@@ -98,9 +83,7 @@ pub(super) async fn cancel_day_and_undo(
     Box::pin(client.apply_restore(request, |_| ())).await?;
     let after: Vec<v1::Appointment> = client.appointments(day).try_collect().await?;
     let content = |booking| v1::Appointment { version: 0, ..booking };
-    ensure!(
-        after.into_iter().map(content).eq(before.into_iter().map(content)),
-        Phrase("server-cancelled-day-did-not-come")
-    );
+    let is_restored = after.into_iter().map(content).eq(before.into_iter().map(content));
+    ensure!(is_restored, Phrase("server-cancelled-day-did-not-come"));
     Ok(())
 }

@@ -8,7 +8,8 @@ use super::archive::arguments::ArchiveArguments;
 use super::archive::losses::BackupCopyLosses;
 use super::archive::{ChunkScan, restic};
 use super::restore::{ImageRestoreTiming, RestoreChoices, RestoredMailPolicy, RestoredNode, chunk_copier};
-use anyhow::Context;
+use crate::common::protect_memory;
+use anyhow::{Context, Result};
 use plantao_net::archive::{DAY_MS, ErasedKey};
 use plantao_net::time::millis;
 use plantao_node_app::app::{App, Platform};
@@ -36,11 +37,10 @@ use tokio::runtime::Handle;
 use zeroize::Zeroizing;
 
 /// Reads the drill's order from standard input, runs it, and prints the result.
-pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
+pub(super) fn run(runtime: &Handle) -> Result<()> {
     // If memory runs out faster than the node notices, the kernel kills this process first. Some containers forbid this write.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
-    plantao_node_store::crypto::process_protection::protect_process_memory()
-        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    protect_memory()?;
     let mut root = Zeroizing::new([0; KEY_BYTES]);
     let mut request = String::new();
     std::io::stdin().read_exact(&mut *root).context(Phrase("server-only-node-runs-command"))?;
@@ -73,22 +73,16 @@ fn describe_missing_files(files: &[impl std::fmt::Display]) -> Text {
     text!("drill-missing-or-damaged", named, more = files.len() - named.len())
 }
 
-fn run_drill(mut request: SandboxRequest, root: RootKey, runtime: &Handle) -> anyhow::Result<RestoredSummary> {
+fn run_drill(mut request: SandboxRequest, root: RootKey, runtime: &Handle) -> Result<RestoredSummary> {
     let started_at = Instant::now();
     let archive = ArchiveArguments { from: request.places.clone(), ..ArchiveArguments::default() };
     let mut sources =
         archive.open_with_secret(|| Ok(ArchiveSecret::Root(RootKey::from_bytes(&root.to_bytes()).into())), runtime)?;
-    sources
-        .erasures_mut()
-        .add_verified_list(&Vec::from_iter(request.erased.iter().map(|&(key, at_ms)| ErasedKey { key, at_ms })), 0);
+    let erased = Vec::from_iter(request.erased.iter().map(|&(key, at_ms)| ErasedKey { key, at_ms }));
+    sources.erasures_mut().add_verified_list(&erased, 0);
     let server = DrillServer::create(&request.directory, &sources.newest_head().grant.cluster)?;
-    let node = RestoredNode::from_archive(
-        &server.config,
-        &sources,
-        None,
-        RestoreChoices { manager: None, mailing: RestoredMailPolicy::Hold, images: ImageRestoreTiming::Now },
-        |_| Ok(Vec::new()),
-    )?;
+    let choices = RestoreChoices { manager: None, mailing: RestoredMailPolicy::Hold, images: ImageRestoreTiming::Now };
+    let node = RestoredNode::from_archive(&server.config, &sources, None, choices, |_| Ok(Vec::new()))?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
     let restored_ms = node.replayed.time.millis();
     drop_unarchived_samples(&mut request.samples, view);
@@ -152,11 +146,7 @@ fn drop_unarchived_samples(samples: &mut DrillSamples, view: &dyn View) {
 
 /// Decrypts each computer's password and sampled files, and returns the number of files. A sample that is newer than the archive
 /// counts towards the RPO.
-fn verify_sampled_backups(
-    samples: &[SampledBackupFile],
-    sources: &ArchiveSources,
-    view: &dyn View,
-) -> anyhow::Result<u64> {
+fn verify_sampled_backups(samples: &[SampledBackupFile], sources: &ArchiveSources, view: &dyn View) -> Result<u64> {
     let keyring = super::archive::arguments::archive_keyring(sources)?;
     let plain = RowDecryptor::new(&keyring, view)?;
     let mut count = 0;
@@ -164,9 +154,7 @@ fn verify_sampled_backups(
         let Some(computer) = computers::rows::computer(view, &sample.computer)? else { continue };
         plain.computer_secrets(&computer)?;
         let arrival = computers::rows::file_arrivals(view, computer.id, sample.number, 1)?.pop();
-        let Some(FileArrival { file, .. }) = arrival.filter(|arrival| arrival.number == sample.number) else {
-            continue;
-        };
+        let Some(FileArrival { file, .. }) = arrival.filter(|it| it.number == sample.number) else { continue };
         let row =
             computers::rows::backup_file(view, computer.id, file)?.context(Phrase("server-file-of-backup-no-row"))?;
         let fetch = |chunk| Ok(sources.read_chunk(chunk)?.map(Vec::from));
@@ -185,9 +173,8 @@ fn busiest_day(view: &dyn View) -> Result<Option<([u8; 16], i64)>, ViewFault> {
     for booking in scan_rows::<AppointmentRow>(view, prefix::APPOINTMENT) {
         let (_, AppointmentRow { slot, state, .. }) = booking?;
         if state == AppointmentState::Booked {
-            *days
-                .entry((*slot.unit.as_bytes(), slot.interval.start.millis().div_euclid(DAY_MS) * DAY_MS))
-                .or_default() += 1;
+            let day_ms = slot.interval.start.millis().div_euclid(DAY_MS) * DAY_MS;
+            *days.entry((*slot.unit.as_bytes(), day_ms)).or_default() += 1;
         }
     }
     Ok(days.into_iter().max_by_key(|(_, bookings)| *bookings).map(|(day, _)| day))

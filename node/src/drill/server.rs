@@ -40,13 +40,9 @@ impl DrillServer {
             anyhow::Ok(ca.issue(&request, &directory.join("tls"), &file.parse()?, now)?)
         };
         let node = issue(Identity::Node { cluster: cluster.clone(), id: 1 }, "node")?;
-        let client = Identity::Unit {
-            cluster: cluster.clone(),
-            unit: IdentityScope::Cluster,
-            kind: ClientRole::Integration,
-            name: "drill".parse()?,
-        };
-        let client = issue(client, "client")?;
+        let unit = IdentityScope::Cluster;
+        let kind = ClientRole::Integration;
+        let client = issue(Identity::Unit { cluster: cluster.clone(), unit, kind, name: "drill".parse()? }, "client")?;
         let file = directory.join("plantaod.toml");
         std::fs::write(&file, SETTINGS)?;
         let mut config =
@@ -62,14 +58,10 @@ impl DrillServer {
     pub(super) fn connect(&self, address: SocketAddr) -> anyhow::Result<Cluster> {
         let context = Context {
             cluster: self.cluster.to_string(),
-            label: String::new(),
             endpoints: vec![address.to_string()],
-            admin_endpoints: Vec::new(),
             ca: self.client.roots.clone(),
             cert: self.client.certificate.clone(),
             key: self.client.key.clone(),
-            admin_cert: None,
-            admin_key: None,
             ..Context::default()
         };
         Ok(Cluster::open(&context, &ConnectOptions::default())?)

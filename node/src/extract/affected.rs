@@ -2,10 +2,10 @@
 //! rule and the table are the same as in the incident file.
 
 use super::{convert, identities};
-use crate::archive::arguments::display_time_zone;
+use crate::archive::arguments::{display_time_zone, parse_time_ms};
+use crate::common::console::write_line;
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
-use plantao_net::time::parse_in_zone;
 use plantao_node_base::clock::{Clock as _, SystemClock};
 use plantao_node_clinic::pipeline::{DemographicsContent, Error};
 use plantao_node_clinic::plaintext::RowDecryptor;
@@ -40,9 +40,7 @@ pub(super) struct AffectedArguments {
 }
 
 fn parse_time(text: &str) -> Result<ClusterTime, String> {
-    let zone = display_time_zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
-    let ms = parse_in_zone(text, &zone).ok_or(Phrase("server-write-as-2026-12-22").local())?;
-    Ok(ClusterTime::saturating_from_millis(ms))
+    parse_time_ms(text).map(ClusterTime::saturating_from_millis)
 }
 
 /// Parses the end of a period. A day without a time means the end of that day, as in `plantao privacy incident scope`.
@@ -64,13 +62,10 @@ pub(super) fn write_affected_table(
     let now = SystemClock.now();
     let end = arguments.until.unwrap_or(now);
     let disk_date = convert::format_time(known_until);
-    let mut out = std::io::stdout();
     let scope = match arguments.since {
         None => AffectedScope::Lost { place: String::new(), until: end, keys_lost: true },
         Some(start) if start >= end => bail!(Phrase("server-period-ends-before-begins")),
-        Some(start) if start > known_until => {
-            bail!(text!("server-copy-ends", disk_date))
-        }
+        Some(start) if start > known_until => bail!(text!("server-copy-ends", disk_date)),
         Some(start) => {
             let ids =
                 arguments.identity.iter().map(|name| identities::find_actor(plain, name)).collect::<Result<_>>()?;
@@ -92,19 +87,17 @@ pub(super) fn write_affected_table(
     file.as_file().sync_all()?;
     file.persist(&path)?;
 
-    let day = display_time_zone()?
-        .to_datetime(Timestamp::from_millisecond(end.min(now).millis()).unwrap_or(Timestamp::MAX))
-        .date();
+    let last_moment = Timestamp::from_millisecond(end.min(now).millis()).unwrap_or(Timestamp::MAX);
+    let day = display_time_zone()?.to_datetime(last_moment).date();
     let ages: Vec<i16> = patients.iter().filter_map(|patient| age_on(&patient.birth_date, day)).collect();
     let minors = ages.iter().filter(|age| **age < ADULT_YEARS).count();
     let elderly = ages.iter().filter(|age| **age >= ELDERLY_YEARS).count();
-    let count = patients.len();
     let without_age = patients.len() - ages.len();
-    writeln!(out, "{}", text!("server-affected-patients-written", count, path))?;
-    writeln!(out, "{}", text!("server-minors-aged-60-or-more", minors, elderly, without_age))?;
-    writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date))?;
+    write_line(text!("server-affected-patients-written", count = patients.len(), path))?;
+    write_line(text!("server-minors-aged-60-or-more", minors, elderly, without_age))?;
+    write_line(text!("server-copy-holds-what-happened-up", disk_date))?;
     if end > known_until {
-        writeln!(out, "{}", Phrase("server-warning-period-ends-after-copy"))?;
+        write_line(Phrase("server-warning-period-ends-after-copy"))?;
     }
     Ok(())
 }

@@ -3,7 +3,8 @@
 use super::walk::ChunkFetcher;
 use crate::archive::arguments::ProgressPrinter;
 use crate::archive::restic;
-use anyhow::{Context as _, Result, bail};
+use crate::common::console::write_line;
+use anyhow::{Context as _, Result, bail, ensure};
 use data_encoding::HEXLOWER;
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::plaintext::RowDecryptor;
@@ -50,26 +51,23 @@ pub(super) fn write_restic_repository(
             }
         }
     }
-    if written == 0 {
-        bail!(text!("server-copy-no-backup", name));
-    }
+    ensure!(written > 0, text!("server-copy-no-backup", name));
     fs::create_dir_all(repository.join("locks"))?;
     let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&password)?;
     writeln!(file, "{}", plain.computer_secrets(&computer)?.restic_password)?;
     let (repository, password) = (repository.display(), password.display());
-    let mut stdout = std::io::stdout();
     let restic = format!("restic --repo {repository} --password-file {password}");
-    writeln!(stdout, "{}", text!("server-files-of-written", written, name, repository))?;
+    write_line(text!("server-files-of-written", written, name, repository))?;
     for snapshot in snapshots(plain.view(), &computer, None)? {
         let id = HEXLOWER.encode(&snapshot.id[..4]);
         let time = format_rfc3339(snapshot.stored_at.millis()).unwrap_or_default();
         if snapshot.is_complete {
-            writeln!(stdout, "{}", text!("server-last-complete-snapshot", id, time, restic))?;
+            write_line(text!("server-last-complete-snapshot", id, time, restic))?;
             return Ok(incomplete);
         }
-        writeln!(stdout, "{}", text!("server-snapshot-of-incomplete", id, time))?;
+        write_line(text!("server-snapshot-of-incomplete", id, time))?;
     }
-    writeln!(stdout, "{}", text!("server-no-snapshot-complete-next", restic))?;
+    write_line(text!("server-no-snapshot-complete-next", restic))?;
     Ok(incomplete)
 }
 

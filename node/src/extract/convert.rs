@@ -1,6 +1,7 @@
 //! Converts rows and decrypted content to the values that the client library turns into FHIR and tables.
 
 use plantao_client::Id;
+use plantao_client::images::from_mime_type;
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::images::content_type;
 use plantao_node_clinic::pipeline::{DemographicsContent, ImageContent};
@@ -24,26 +25,14 @@ pub(super) fn demographics_to_wire(person: &DemographicsContent) -> v1::Demograp
 }
 
 /// `group` has all registrations of this person, the main one first.
-pub(super) fn patient_to_fhir(
-    patient: PatientId,
-    unit: &str,
-    person: &DemographicsContent,
-    group: &[PatientId],
-) -> Value {
-    plantao_fhir::patient_resource(
-        patient_id_to_wire(patient),
-        unit,
-        &demographics_to_wire(person),
-        &Vec::from_iter(group.iter().copied().map(patient_id_to_wire)),
-    )
+pub(super) fn patient_to_fhir(id: PatientId, unit: &str, person: &DemographicsContent, group: &[PatientId]) -> Value {
+    let group = Vec::from_iter(group.iter().copied().map(patient_id_to_wire));
+    plantao_fhir::patient_resource(patient_id_to_wire(id), unit, &demographics_to_wire(person), &group)
 }
 
 pub(super) fn record_to_fhir(record: &str, row: &RecordRow, document: &[u8]) -> String {
-    let row = plantao_fhir::RecordRow {
-        patient: patient_id_to_wire(row.patient),
-        kind: &row.kind,
-        authored_ms: row.authored_at.millis(),
-    };
+    let patient = patient_id_to_wire(row.patient);
+    let row = plantao_fhir::RecordRow { patient, kind: &row.kind, authored_ms: row.authored_at.millis() };
     plantao_fhir::record_json_line(record, &row, document)
 }
 
@@ -73,19 +62,13 @@ pub(super) fn file_to_fhir(
         taken_ms: row.taken_at.millis(),
         name: about.name.clone(),
         remarks: about.remarks.clone(),
-        media_type: plantao_client::images::from_mime_type(content_type(row.media_type).as_str())
-            .unwrap_or(v1::MediaType::Document)
-            .into(),
+        media_type: from_mime_type(content_type(row.media_type).as_str()).unwrap_or(v1::MediaType::Document).into(),
         document: about.document().to_vec().into(),
         replaced_by_id: newer.map(|newer| newer.as_bytes().to_vec().into()).unwrap_or_default(),
         ..Default::default()
     };
-    plantao_fhir::file_resource(
-        &file.to_string(),
-        patient_id_to_wire(row.patient.unwrap_or_default()),
-        &described,
-        path,
-    )
+    let patient = patient_id_to_wire(row.patient.unwrap_or_default());
+    plantao_fhir::file_resource(&file.to_string(), patient, &described, path)
 }
 
 pub(super) const fn purpose_to_wire(purpose: &Purpose) -> v1::Purpose {

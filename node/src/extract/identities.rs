@@ -6,7 +6,7 @@
 //! anybody         the id in the trail
 //! ```
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use plantao_client::Id;
 use plantao_net::identity::Identity;
 use plantao_node_clinic::plaintext::RowDecryptor;
@@ -38,14 +38,11 @@ pub(super) fn find_actor(plain: &RowDecryptor<'_>, typed: &str) -> Result<ActorI
     }
 
     let called: Vec<_> = actors.iter().filter(|(_, (long, short))| *long == name || *short == name).collect();
-    match called[..] {
-        [] => {}
-        [(id, _)] => return Ok(*id),
-        _ => {
-            let names: Vec<&str> = called.iter().map(|(_, (long, _))| long.as_str()).collect();
-            bail!(text!("server-several-identities-called", typed, names = names.join(", ")))
-        }
+    if let [(id, _)] = called[..] {
+        return Ok(*id);
     }
+    let names = Vec::from_iter(called.iter().map(|(_, (long, _))| long.as_str())).join(", ");
+    ensure!(called.is_empty(), text!("server-several-identities-called", typed, names));
     // A certificate that the cluster has not recorded appears only in the audit trail.
     let by_id = name.parse::<Id>().ok().map(|id| ActorId::from_bytes(*id.as_bytes()));
     let by_name = clusters.iter().filter_map(|cluster| actor_of(&format!("spiffe://{cluster}/unit/{name}")));
@@ -63,13 +60,12 @@ fn actor_of(identity: &str) -> Option<ActorId> {
 
 fn is_in_audit_trail(view: &dyn View, id: ActorId) -> Result<bool> {
     let mut before = None;
-    loop {
-        let page = rows::newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
+    while let page @ [.., (last, _)] = &rows::newest_audit_entries(view, before, PAGE_ROWS_MAX)?[..] {
         let mut actors = page.iter().map(|(_, entry)| entry.actor);
         if actors.any(|actor| actor.id == id || actor.via_program.is_some_and(|through| through.program == id)) {
             return Ok(true);
         }
-        let Some((place, _)) = page.last() else { return Ok(false) };
-        before = Some(*place);
+        before = Some(*last);
     }
+    Ok(false)
 }

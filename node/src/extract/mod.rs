@@ -18,6 +18,7 @@ use super::archive::arguments::{ArchiveArguments, ProgressPrinter, display_time_
 use super::archive::losses::BackupCopyLosses;
 use super::archive::{ChunkScan, erasures};
 use super::common::ConfigArguments;
+use crate::common::console::{write_count, write_line};
 use crate::common::node_directory::{LogReplayExtent, StoppedNodeDirectory};
 use anyhow::{Context, ensure};
 use output::OutputFiles;
@@ -31,11 +32,10 @@ use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_node_store::crypto::{KeySlot, Keyring, RootKey, chunk_id};
 use plantao_node_store::storage::fs::{create_dir_durably, read_bounded};
 use plantao_text::{Phrase, Text, text};
-use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::runtime::Handle;
-use walk::{ChunkFetcher, Extractor, VersionSelection};
+use walk::{ChunkFetcher, ExtractTotals, Extractor, VersionSelection};
 
 /// Reads everything with the recovery key and writes it out unencrypted.
 #[derive(Debug, clap::Args)]
@@ -68,10 +68,9 @@ struct ExtractSource<'a> {
 /// # Errors
 /// The source is in use or damaged, or the recovery key belongs to another cluster.
 pub fn run(arguments: &ExtractArguments, runtime: &Handle) -> anyhow::Result<()> {
-    if arguments.archive.from.is_empty() {
-        arguments.extract_from_directory()
-    } else {
-        arguments.extract_from_archive(runtime)
+    match arguments.archive.from[..] {
+        [] => arguments.extract_from_directory(),
+        _ => arguments.extract_from_archive(runtime),
     }
 }
 
@@ -109,11 +108,12 @@ impl ExtractArguments {
         let config = self.config.load()?;
         let phrase = self.archive.recovery_key()?;
         let node = StoppedNodeDirectory::open(&config, Phrase("server-directory-in-use").local())?;
+        let cluster = node.identity.cluster;
         self.create_output_dir()?;
         let (view, tail) = node.rows_with_log_applied(LogReplayExtent::Committed)?;
         let slot = rows::recovery_slot(&view)?.context(Phrase("server-copy-no-database"))?;
         let root = KeySlot::decode(slot.as_bytes())?
-            .unwrap_with_recovery_key(node.cluster, &phrase)
+            .unwrap_with_recovery_key(cluster, &phrase)
             .context(Phrase("server-recovery-key-not-belong"))?;
         let chunks = |id: ChunkId| {
             let path = config.chunk_dir().join(chunk_path(id.as_bytes()).trim_start_matches("chunks/"));
@@ -121,26 +121,20 @@ impl ExtractArguments {
         };
         let at = rows::audit_head(&view)?.last_time.unwrap_or_default();
         let mut lists = ErasureLists { until_ms: at.millis(), ..ErasureLists::default() };
-        let key = ArchiveKeys::derive_from_root(&root, node.cluster).signer().public_key();
-        erasures::add_erasure_list_files(&mut lists, &self.archive.erasures, node.cluster, &key)?;
+        let key = ArchiveKeys::derive_from_root(&root, cluster).signer().public_key();
+        erasures::add_erasure_list_files(&mut lists, &self.archive.erasures, cluster, &key)?;
         let mut view = Overlay::new(&view);
         let (changes, erased) = privacy::erase_listed_patients(&view, &lists.verified)?;
         view.write(changes);
         let (changes, hidden) = privacy::hide_listed_patients(&view, &lists.doubted, at)?;
         view.write(changes);
-        let absent =
-            self.write_extract(&view, ExtractSource { cluster: node.cluster, root, until: at, chunks: &chunks })?;
+        let absent = self.write_extract(&view, ExtractSource { cluster, root, until: at, chunks: &chunks })?;
         erasures::print_erasure_summary(&lists, erased, hidden)?;
-        let mut out = std::io::stdout();
-        if tail.uncertain > 0 {
-            writeln!(out, "{}", text!("server-entries-at-end-of-log", uncertain = tail.uncertain))?;
-        }
+        write_count(tail.uncertain, text!("server-entries-at-end-of-log", uncertain = tail.uncertain))?;
         let waiting = node.outbox_request_count()?;
-        if waiting > 0 {
-            writeln!(out, "{}", text!("server-requests-in-node-outbox-left", waiting))?;
-        }
+        write_count(waiting as u64, text!("server-requests-in-node-outbox-left", waiting))?;
         // Absent images are not damage: in a large cluster, each node holds only a share of the images.
-        absent.iter().try_for_each(|image| writeln!(out, "{}", text!("server-not-on-node", image)))?;
+        absent.iter().try_for_each(|image| write_line(text!("server-not-on-node", image)))?;
         self.report_loss(tail.gap.into_iter().collect())
     }
 
@@ -166,41 +160,30 @@ impl ExtractArguments {
         let versions = if self.versions { VersionSelection::All } else { VersionSelection::Current };
         let walk = Extractor::new(plain, OutputFiles::create(&self.out, display_time_zone()?)?, chunks, versions);
         let summary = walk.run()?;
-        let mut out = std::io::stdout();
-        let counts = summary.counts;
+        let ExtractTotals { counts, erased_patients, without_label, pending_items, held_items, .. } = summary;
         let documents = counts.patients + counts.bookings + counts.records + counts.consents;
-        writeln!(out, "{}", text!("server-documents-written", documents, out = self.out.display(), counts))?;
-        writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = convert::format_time(until)))?;
-        writeln!(out, "{}", text!("server-entries-of-audit-trail", trail_entries = summary.audit_trail_entries))?;
-        if summary.erased_patients > 0 {
-            writeln!(out, "{}", text!("server-patients-erased-or-no-key", erased_patients = summary.erased_patients))?;
-        }
-        if summary.without_label > 0 {
-            writeln!(out, "{}", text!("server-numbers-of-imported-patients", without_label = summary.without_label))?;
-        }
-        if summary.pending_items > 0 {
-            writeln!(out, "{}", text!("server-open-pending-items-in-pending", pending_items = summary.pending_items))?;
-        }
-        if summary.held_items > 0 {
-            writeln!(out, "{}", text!("server-items-imports-held-back", held_items = summary.held_items))?;
-        }
+        write_line(text!("server-documents-written", documents, out = self.out.display(), counts))?;
+        write_line(text!("server-copy-holds-what-happened-up", disk_date = convert::format_time(until)))?;
+        write_line(text!("server-entries-of-audit-trail", trail_entries = summary.audit_trail_entries))?;
+        write_count(erased_patients, text!("server-patients-erased-or-no-key", erased_patients))?;
+        write_count(without_label, text!("server-numbers-of-imported-patients", without_label))?;
+        write_count(pending_items, text!("server-open-pending-items-in-pending", pending_items))?;
+        write_count(held_items, text!("server-items-imports-held-back", held_items))?;
         if !computers.is_empty() {
-            writeln!(out, "{}", text!("server-backups-of-computers-left-out", computers = computers.join(", ")))?;
+            write_line(text!("server-backups-of-computers-left-out", computers = computers.join(", ")))?;
         }
         if !self.versions {
-            writeln!(out, "{}", Phrase("server-earlier-versions-left-out"))?;
+            write_line(Phrase("server-earlier-versions-left-out"))?;
         }
-        writeln!(out, "{}", Phrase("server-left-out"))?;
+        write_line(Phrase("server-left-out"))?;
         let (given_up, lost): (Vec<_>, Vec<_>) =
             summary.incomplete_images.into_iter().partition(|(_, is_given_up)| *is_given_up);
-        if !given_up.is_empty() {
-            writeln!(out, "{}", text!("server-files-missing", count = given_up.len()))?;
-        }
+        write_count(given_up.len() as u64, text!("server-files-missing", count = given_up.len()))?;
         Ok(lost.iter().map(|(image, _)| text!("server-image", image)).collect())
     }
 
     fn report_loss(&self, lost: Vec<Text>) -> anyhow::Result<()> {
         ensure!(lost.is_empty() || self.archive.accept_loss, ReadError::Loss(lost));
-        Ok(lost.iter().try_for_each(|what| writeln!(std::io::stdout(), "{}", text!("server-lost", what)))?)
+        Ok(lost.iter().try_for_each(|what| write_line(text!("server-lost", what)))?)
     }
 }

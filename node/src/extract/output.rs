@@ -34,16 +34,12 @@ impl OutputFiles {
         output.output_file_writer("index.ndjson")?;
         output.output_file_writer(plantao_import_read::CARRIED_FILE)?;
         // A Brazilian spreadsheet wants semicolons, and a byte order mark for UTF-8.
-        output.append_line(
-            PATIENTS_TABLE,
-            "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de;nome social",
-        )?;
+        let titles = "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de;nome social";
+        output.append_line(PATIENTS_TABLE, titles)?;
         let titles = "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso";
         output.append_line(AGENDA_TABLE, format!("{titles};{}", TEXT_TITLES.0.join(";")))?;
-        output.append_line(
-            IMAGES_TABLE,
-            "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks",
-        )?;
+        let titles = "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks";
+        output.append_line(IMAGES_TABLE, titles)?;
         output
             .append_line(DOCUMENTS_TABLE, "path,patient_id,unit,kind,bytes,sha256,date,id,consent_id,name,remarks")?;
         output.append_line(WITHDRAWN_TABLE, "path,patient_id,unit,kind,sha256,id,name,withdrawn_at,reason")?;

@@ -5,13 +5,13 @@ use crate::archive::losses::BackupCopyLosses;
 use crate::archive::{ChunkScan, erasures};
 use crate::common::console::Output;
 use crate::common::console::json_header;
+use crate::common::console::write_line;
 use plantao_import_read::scratch_directory;
 use plantao_json::object;
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_ops::backup::archive::{create_scratch_store, replay};
 use plantao_text::text;
-use std::io::Write as _;
 use std::path::PathBuf;
 use tokio::runtime::Handle;
 
@@ -24,13 +24,8 @@ pub(super) struct ReplayArguments {
     recovery_file: Option<PathBuf>,
     #[arg(long = "ask-paper", requires = "from", help = "help-server-replay-check-ask-paper")]
     ask_recovery_key: bool,
-    #[arg(
-        long = "history",
-        value_name = "ID",
-        requires = "from",
-        help = "help-server-archived-archive-history",
-        id = "history"
-    )]
+    #[arg(id = "history", long = "history", value_name = "ID", requires = "from")]
+    #[arg(help = "help-server-archived-archive-history")]
     timeline: Option<String>,
 }
 
@@ -43,9 +38,8 @@ impl ReplayArguments {
         let scratch = tempfile::tempdir_in(scratch_directory())?;
         let progress = ProgressPrinter::new();
         let state = create_scratch_store(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
-        let replayed = replay(&sources, None, &*state, &|files: u64| {
-            progress.print_if_due(text!("server-rows-files-read", files))
-        })?;
+        let on_file = |files: u64| progress.print_if_due(text!("server-rows-files-read", files));
+        let replayed = replay(&sources, None, &*state, &on_file)?;
         let scan = ChunkScan::scan_all_files(&sources, &state, &mut |chunk| Ok(sources.read_chunk(chunk)?.is_some()))?;
         sources.revoked_certificates()?;
         let losses = BackupCopyLosses::collect(&sources, &replayed, &scan)?;
@@ -62,11 +56,10 @@ impl ReplayArguments {
                 ..json_header("replayed"),
                 ..losses.to_json(),
             };
-            return Ok(writeln!(std::io::stdout(), "{report:#}")?);
+            return Ok(write_line(format_args!("{report:#}"))?);
         }
-        let mut out = std::io::stdout();
-        writeln!(out, "{}", text!("server-recovery-key-opens-archive", counts))?;
-        writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = time))?;
+        write_line(text!("server-recovery-key-opens-archive", counts))?;
+        write_line(text!("server-copy-holds-what-happened-up", disk_date = time))?;
         erasures::print_erasure_summary(sources.erasures(), replayed.erased_patients - replayed.lost_keys, 0)?;
         Ok(losses.print(&sources)?)
     }

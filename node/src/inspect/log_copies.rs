@@ -4,12 +4,13 @@
 use super::LogInventory;
 use super::directory::InspectionReport;
 use crate::common::console::Output;
+use crate::common::console::write_line;
 use crate::common::exit;
-use anyhow::Context;
+use anyhow::{Context, ensure};
+use plantao_node_store::storage::fs::read_bounded;
 use plantao_text::text;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -56,11 +57,11 @@ struct LogCopyReport {
 
 /// Finds the intact copies of each entry that some node has lost.
 fn find_intact_copies(nodes: &[(u64, String, LogInventory)]) -> Vec<LostEntry> {
-    let of =
-        |entries: &LogInventory| entries.lost.iter().flat_map(|range| range.from..=range.to).collect::<BTreeSet<u64>>();
     let mut lost: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     for (node, _, entries) in nodes {
-        of(entries).into_iter().for_each(|index| lost.entry(index).or_default().push(*node));
+        for index in BTreeSet::from_iter(entries.lost.iter().flat_map(|range| range.from..=range.to)) {
+            lost.entry(index).or_default().push(*node);
+        }
     }
     let copies = |index| {
         nodes.iter().filter_map(move |(node, name, entries)| {
@@ -76,22 +77,14 @@ fn read_verify_reports(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, Lo
     let mut cluster = None;
     for path in paths {
         let file = path.display();
-        let bytes = plantao_node_store::storage::fs::read_bounded(path, REPORT_BYTES_MAX)
-            .with_context(|| text!("system-cannot-read", path = file))?;
+        let bytes = read_bounded(path, REPORT_BYTES_MAX).with_context(|| text!("system-cannot-read", path = file))?;
         let report: InspectionReport =
             serde_json::from_slice(&bytes).with_context(|| text!("server-not-report", file))?;
         let origin = (report.cluster_id, report.incarnation);
-        anyhow::ensure!(
-            *cluster.get_or_insert_with(|| origin.clone()) == origin,
-            text!("server-from-another-cluster-or-incarnation", file)
-        );
-        let Some(entries) = report.log_entries else {
-            anyhow::bail!(text!("server-says-nothing-of-log-entries", file))
-        };
-        anyhow::ensure!(
-            nodes.iter().all(|(node, _, _)| *node != report.node),
-            text!("server-from-same-node-as-another", file)
-        );
+        let is_same_cluster = *cluster.get_or_insert_with(|| origin.clone()) == origin;
+        ensure!(is_same_cluster, text!("server-from-another-cluster-or-incarnation", file));
+        let entries = report.log_entries.with_context(|| text!("server-says-nothing-of-log-entries", file))?;
+        ensure!(nodes.iter().all(|(node, _, _)| *node != report.node), text!("server-from-same-node-as-another", file));
         nodes.push((report.node, report.name, entries));
     }
     nodes.sort_by_key(|(node, _, _)| *node);
@@ -106,23 +99,19 @@ pub fn run(arguments: &LogCopiesArguments) -> anyhow::Result<ExitCode> {
     let nodes = read_verify_reports(&arguments.reports)?;
     let lost = find_intact_copies(&nodes);
     let nowhere = lost.iter().any(|entry| entry.whole_on.is_empty());
-    let mut out = std::io::stdout().lock();
     if arguments.output == Output::Json {
         let nodes = nodes.iter().map(|(node, _, _)| *node).collect();
-        writeln!(
-            out,
-            "{}",
-            serde_json::to_string_pretty(&LogCopyReport { schema_version: 1, kind: "log_copies", nodes, lost })?
-        )?;
+        let report = LogCopyReport { schema_version: 1, kind: "log_copies", nodes, lost };
+        write_line(serde_json::to_string_pretty(&report)?)?;
     } else if lost.is_empty() {
-        writeln!(out, "{}", text!("server-no-entry-of-log-lost", count = nodes.len()))?;
+        write_line(text!("server-no-entry-of-log-lost", count = nodes.len()))?;
     } else {
         for LostEntry { index, lost_on, whole_on } in &lost {
             let lost_on = lost_on.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
             let copy = |copy: &IntactCopy| format!("node {} ({}), term {}", copy.node, copy.name, copy.term);
             let whole_on = whole_on.iter().map(copy).collect::<Vec<_>>().join("; ");
             let whole_on = if whole_on.is_empty() { "NOWHERE" } else { &whole_on };
-            writeln!(out, "{}", text!("server-entry-lost-on-intact", index, lost_on, whole_on))?;
+            write_line(text!("server-entry-lost-on-intact", index, lost_on, whole_on))?;
         }
     }
     Ok(if nowhere { ExitCode::from(exit::DAMAGED) } else { ExitCode::SUCCESS })

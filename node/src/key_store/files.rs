@@ -9,7 +9,7 @@ use plantao_net::system::key_store::KeyFolder;
 use plantao_node_store::storage::fs::{create_dir_durably, rename_durably};
 use plantao_text::{Phrase, text};
 use rustix::fs::{Mode, OFlags};
-use std::fs::{self, File, Metadata, Permissions};
+use std::fs::{self, File, Permissions};
 use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::{
     FileExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown, lchown, symlink,
@@ -44,8 +44,8 @@ pub(crate) struct KeyStoreFile {
 }
 
 impl FileOwnership {
-    pub(crate) fn from_metadata(file: &Metadata) -> Self {
-        Self { user: file.uid(), group: file.gid(), mode: file.mode() & 0o777 }
+    pub(crate) fn of(path: &Path) -> io::Result<Self> {
+        path.metadata().map(|file| Self { user: file.uid(), group: file.gid(), mode: file.mode() & 0o777 })
     }
 
     /// Replaces the file atomically and durably.
@@ -68,13 +68,16 @@ impl KeyStoreFile {
 
     /// Writes the file to the folder in memory. The file itself appears last, because programs wait for it.
     pub(super) fn write_to_memory(&self, folder: &KeyFolder) -> anyhow::Result<()> {
-        let place = self.memory_path(folder);
         let of_user = folder.path.join(self.owner.user.to_string());
         fs::create_dir_all(&of_user)?;
         fs::set_permissions(&of_user, Permissions::from_mode(0o711))?;
         lchown(&of_user, Some(self.owner.user), None)?;
-        self.next.iter().try_for_each(|next| self.owner.write_atomically(&place.with_added_extension("next"), next))?;
-        self.owner.write_atomically(&place, &self.bytes)
+        self.write_to(&self.memory_path(folder))
+    }
+
+    fn write_to(&self, path: &Path) -> anyhow::Result<()> {
+        self.next.iter().try_for_each(|next| self.owner.write_atomically(&path.with_added_extension("next"), next))?;
+        self.owner.write_atomically(path, &self.bytes)
     }
 
     /// Reloads the content from the folder in memory. A file that was deleted or damaged there is put back, because the key store
@@ -117,7 +120,7 @@ impl UnlockedKeyStore<'_> {
             return Ok(());
         }
         let bytes = read(path).with_context(|| text!("server-cannot-moved-into-memory", path))?;
-        self.insert_file(path, FileOwnership::from_metadata(&path.metadata()?), &bytes)
+        self.insert_file(path, FileOwnership::of(path)?, &bytes)
     }
 
     /// Writes every file back to the disk, even if its symlink is gone, because the key store may have its only copy.
@@ -126,29 +129,20 @@ impl UnlockedKeyStore<'_> {
         let files_on_disk = self.files_on_disk();
         self.contents.files.iter().filter(|(path, _)| !files_on_disk.contains(path)).try_for_each(|(path, file)| {
             path.parent().map(fs::create_dir_all).transpose()?;
-            file.next
-                .iter()
-                .try_for_each(|next| file.owner.write_atomically(&path.with_added_extension("next"), next))?;
-            file.owner.write_atomically(path, &file.bytes)
+            file.write_to(path)
         })
     }
 
     /// Whether a file in memory differs from the key store, as after an editor has written through its symlink.
     pub(crate) fn has_edited_file(&self) -> bool {
-        self.contents
-            .files
-            .values()
-            .any(|file| !read(&file.memory_path(&self.place.folder)).is_ok_and(|bytes| bytes == file.bytes))
+        let mut files = self.contents.files.values();
+        files.any(|file| !read(&file.memory_path(&self.place.folder)).is_ok_and(|bytes| bytes == file.bytes))
     }
 
     /// Returns the stored files whose symlink another program has replaced with a file on the disk.
     pub(crate) fn files_on_disk(&self) -> Vec<PathBuf> {
-        self.contents
-            .files
-            .keys()
-            .filter(|path| path.symlink_metadata().is_ok_and(|found| found.is_file()))
-            .cloned()
-            .collect()
+        let paths = self.contents.files.keys();
+        paths.filter(|path| path.symlink_metadata().is_ok_and(|found| found.is_file())).cloned().collect()
     }
 }
 

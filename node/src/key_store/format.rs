@@ -142,18 +142,13 @@ impl EncryptedKeyStore {
     }
 
     pub(super) fn encrypt_contents(&mut self, contents: &KeyStoreContents) -> anyhow::Result<()> {
-        self.frame = self
-            .cipher_for(self.storage_key(contents)?)
-            .encrypt(FRAME_ROW_KEY, &Zeroizing::new(minicbor::to_vec(contents)?));
+        let cipher = self.cipher_for(self.storage_key(contents)?);
+        self.frame = cipher.encrypt(FRAME_ROW_KEY, &Zeroizing::new(minicbor::to_vec(contents)?));
         Ok(())
     }
 
-    pub(crate) fn set_unlock_code(
-        &mut self,
-        contents: &KeyStoreContents,
-        unlock_code: &RecoveryKey,
-    ) -> anyhow::Result<()> {
-        self.wrap_key(&self.storage_key(contents)?, UnlockSecret::UnlockCode(unlock_code))
+    pub(crate) fn set_unlock_code(&mut self, contents: &KeyStoreContents, code: &RecoveryKey) -> anyhow::Result<()> {
+        self.wrap_key(&self.storage_key(contents)?, UnlockSecret::UnlockCode(code))
     }
 
     /// Replaces the list of unlock servers. One that stays keeps its secret, and one that is dropped loses its slot.

@@ -22,10 +22,8 @@ impl KeyStore {
     }
 
     pub(crate) fn new_trial_key_folder() -> KeyFolder {
-        KeyFolder {
-            path: Path::new(TRIAL_KEYS_ROOT)
-                .join(format!("{KEY_FOLDER_PREFIX}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))),
-        }
+        let name = format!("{KEY_FOLDER_PREFIX}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)));
+        KeyFolder { path: Path::new(TRIAL_KEYS_ROOT).join(name) }
     }
 
     pub(crate) fn is_trial(&self) -> bool {
@@ -38,13 +36,8 @@ impl KeyStore {
         let prepare = || {
             fs::create_dir_all(folder)?;
             if !self.is_trial() && rustix::fs::statfs(folder)?.f_type as u32 != RAMFS_MAGIC {
-                mount(
-                    KEY_FOLDER_PREFIX,
-                    folder,
-                    "ramfs",
-                    MountFlags::NODEV | MountFlags::NOEXEC | MountFlags::NOSUID,
-                    None,
-                )?;
+                let flags = MountFlags::NODEV | MountFlags::NOEXEC | MountFlags::NOSUID;
+                mount(KEY_FOLDER_PREFIX, folder, "ramfs", flags, None)?;
             }
             let is_ours = folder.symlink_metadata()?.uid() == self.directory.metadata()?.uid();
             ensure!(is_ours, Phrase("server-belongs-to-another-user"));

@@ -130,9 +130,8 @@ impl KeyStore {
         if !self.is_unlocked() {
             self.create_memory_folder()?;
             contents.files.values().try_for_each(|file| file.write_to_memory(&self.folder))?;
-            let unlock_id =
-                UnlockMarker { id: u64::from_be_bytes(random(&SystemEntropy)), secret: contents.own_secret };
-            write_durably(&self.marker_file(), &minicbor::to_vec(unlock_id)?)?;
+            let marker = UnlockMarker { id: u64::from_be_bytes(random(&SystemEntropy)), secret: contents.own_secret };
+            write_durably(&self.marker_file(), &minicbor::to_vec(marker)?)?;
         }
         self.open_already_unlocked(guard).map(Some)
     }
@@ -179,9 +178,8 @@ impl UnlockedKeyStore<'_> {
             self.save()?;
         }
         fs::remove_file(self.place.marker_file())?;
-        let users =
-            fs::read_dir(&self.place.folder.path)?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir());
-        Ok(users.into_iter().try_for_each(fs::remove_dir_all)?)
+        let entries = fs::read_dir(&self.place.folder.path)?.flatten().map(|entry| entry.path());
+        Ok(entries.filter(|path| path.is_dir()).try_for_each(fs::remove_dir_all)?)
     }
 
     /// Writes the key store to the disk, with the current content of the files in memory.

@@ -30,9 +30,7 @@ impl KeyStore {
                 Some(address) if addresses.contains(&address) => {}
                 Some(address) => addresses.push(address),
                 // The kernel sends an ARP request only when it has a packet to send, which is rare on a backup internet link.
-                None => {
-                    drop(UdpSocket::bind("0.0.0.0:0").and_then(|socket| socket.send_to(&[], (gateway, DISCARD_PORT))))
-                }
+                None => drop(UdpSocket::bind("0.0.0.0:0").and_then(|udp| udp.send_to(&[], (gateway, DISCARD_PORT)))),
             }
         }
         addresses

@@ -30,9 +30,7 @@ pub(crate) fn check_file_off_server(file: &Path, own: [&Path; 2]) -> anyhow::Res
 /// Fails if [`issue_unlock_code`] would.
 pub(crate) fn check_code_destination(file: Option<&Path>) -> anyhow::Result<()> {
     match file {
-        Some(file) => {
-            ensure!(!file.exists(), text!("server-already-exists", file))
-        }
+        Some(file) => ensure!(!file.exists(), text!("server-already-exists", file)),
         None => ensure!(std::io::stdin().is_terminal(), NEEDS_FILE),
     }
     Ok(())
@@ -75,9 +73,8 @@ impl KeyStore {
     pub(crate) fn try_unlock_code(&self, typed: &str, now_ms: i64) -> anyhow::Result<UnlockCodeResult> {
         // A phone adds invisible marks to copied text.
         let typed = Zeroizing::new(typed.replace(|letter| ('\u{200b}'..='\u{200f}').contains(&letter), ""));
-        let (was_open, Ok(unlock_code)) = (self.is_unlocked(), parse_recovery_key(&typed)) else {
-            return Ok(UnlockCodeResult::Mistyped);
-        };
+        let was_open = self.is_unlocked();
+        let Ok(unlock_code) = parse_recovery_key(&typed) else { return Ok(UnlockCodeResult::Mistyped) };
         let Some(mut open) = self.unlock_with(UnlockSecret::UnlockCode(&unlock_code))? else {
             return Ok(UnlockCodeResult::Foreign);
         };

@@ -9,11 +9,12 @@
 //! The storage key and the root key themselves stay, so an old key file and an old slot that somebody recovers from an SSD still
 //! open the data. That is why a converted server says that old keys may remain.
 
-use super::certificates::CertificateReplacer;
 use super::{ServerToLock, UNFINISHED};
-use crate::key_store::{KeyStore, KeyStoreContents, LockingStage, refuse_unencrypted_swap, unlock_code};
+use crate::common::node_directory::load_node_identity;
+use crate::key_store::{KeyStore, KeyStoreContents, LockingStage, refuse_unencrypted_swap};
 use crate::setup::{ServiceUser, locking};
 use anyhow::{Context as _, ensure};
+use plantao_net::pki::CertificateAuthority;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_text::{Phrase, text};
@@ -22,8 +23,7 @@ use std::os::unix::fs::MetadataExt as _;
 
 impl ServerToLock<'_> {
     pub(super) async fn convert_to_locked(&mut self, found: Option<KeyStore>) -> anyhow::Result<()> {
-        let identity = NodeIdentity::load(&DataDir::new(&self.config.node.data_dir).identity_file())
-            .context(Phrase("server-not-node-directory"))?;
+        let identity = load_node_identity(&DataDir::new(&self.config.node.data_dir))?;
         ensure!(identity.keyed, locking::OFF_SITE);
         refuse_unencrypted_swap()?;
         let only = File::open(self.config_file.with_file_name("."))?;
@@ -45,24 +45,18 @@ impl ServerToLock<'_> {
     }
 
     /// Starts the conversion. Every check that can fail runs before the unlock code is handed out.
-    async fn begin_conversion(&self) -> anyhow::Result<(KeyStore, CertificateReplacer)> {
+    async fn begin_conversion(&self) -> anyhow::Result<(KeyStore, CertificateAuthority)> {
         ensure!(self.is_trial() || rustix::process::geteuid().is_root(), Phrase("server-lock-needs-root"));
         let owner = self.config.node.data_dir.metadata()?.uid();
-        ensure!(
-            self.is_trial()
-                || matches!(ServiceUser::look_up_package_user("plantao"), Ok(ServiceUser::Package { user, .. }) if user == owner),
-            text!("server-nothing-changed", data_dir = self.config.node.data_dir.display())
-        );
+        let is_owner = |service| matches!(service, ServiceUser::Package { user, .. } if user == owner);
+        let is_installed = self.is_trial() || ServiceUser::look_up_package_user("plantao").is_ok_and(is_owner);
+        ensure!(is_installed, text!("server-nothing-changed", data_dir = self.config.node.data_dir.display()));
         self.check_unlock_code_file()?;
         let mut contents = KeyStoreContents::new(LockingStage::Keys);
         contents.had_key_drive = self.slot_key_files()?.iter().all(|file| self.is_on_key_drive(file));
         let issuer = self.open_ca()?;
-        issuer.check_cluster_reachable(self).await?;
-        let unlock_code = unlock_code::issue_unlock_code(
-            &self.config.node.name,
-            self.arguments.unlock_code_file.as_deref(),
-            self.console,
-        )?;
+        self.check_cluster_reachable(&issuer).await?;
+        let unlock_code = self.issue_unlock_code()?;
         let folder = if self.is_trial() { KeyStore::new_trial_key_folder() } else { KeyStore::system_key_folder() };
         Ok((KeyStore::create(&self.config_file, folder, &unlock_code, &contents)?, issuer))
     }
@@ -71,7 +65,7 @@ impl ServerToLock<'_> {
         &mut self,
         key_store: &KeyStore,
         identity: &NodeIdentity,
-        issuer: Option<CertificateReplacer>,
+        issuer: Option<CertificateAuthority>,
     ) -> anyhow::Result<()> {
         let escaped = key_store.unlocked()?.files_on_disk();
         let stage = if escaped.is_empty() { key_store.unlocked()?.contents.stage } else { LockingStage::Keys };
@@ -98,7 +92,7 @@ impl ServerToLock<'_> {
         }
         service.start_node(&self.config_file, &self.config, self.console).await?;
         self.console.print_line(text!("lock-replacing-certificates"));
-        issuer.map_or_else(|| self.open_ca(), Ok)?.replace_certificates(self, &service).await?;
+        self.replace_certificates(&issuer.map_or_else(|| self.open_ca(), Ok)?, &service).await?;
         enter(LockingStage::Done)
     }
 }

@@ -5,13 +5,15 @@ mod conversion;
 mod slots;
 
 use super::common::console::Console;
-use super::common::{ConfigArguments, examples};
+use super::common::{examples, load_config};
 use super::key_store::{KeyStore, LockingStage, unlock_code};
+use super::setup::WebAppInstallation;
 use super::unlock::{NOT_LOCKED, now_ms};
+use crate::common::protect_memory;
 use anyhow::{Context as _, bail, ensure};
-use plantao_messages::say;
 use plantao_net::system::key_store::UnlockCodeResult;
 use plantao_node_app::config::Config;
+use plantao_node_store::crypto::RecoveryKey;
 use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 
@@ -40,12 +42,8 @@ pub(super) struct LockCommandArguments {
     new_unlock_code: bool,
     #[arg(long, group = "change", help = "help-server-lock-off")]
     off: bool,
-    #[arg(
-        long = "stick-destroyed",
-        group = "change",
-        help = "help-server-lock-stick-destroyed",
-        id = "stick_destroyed"
-    )]
+    #[arg(id = "stick_destroyed", long = "stick-destroyed", group = "change")]
+    #[arg(help = "help-server-lock-stick-destroyed")]
     key_drive_destroyed: bool,
 }
 
@@ -70,8 +68,7 @@ struct ServerToLock<'a> {
 }
 
 pub(super) async fn run(arguments: &LockCommandArguments, console: Console) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process_protection::protect_process_memory()
-        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    protect_memory()?;
     let config_file = std::path::absolute(&arguments.config)?;
     let existing_store = KeyStore::find(&config_file)?;
     let mut unit = ServerToLock { arguments, config: load_config(&config_file)?, config_file, console };
@@ -86,17 +83,12 @@ pub(super) async fn run(arguments: &LockCommandArguments, console: Console) -> a
     }
 }
 
-fn load_config(config_file: &Path) -> anyhow::Result<Config> {
-    Ok(ConfigArguments { config: config_file.to_owned(), set: Vec::new() }.load()?)
-}
-
 impl ServerToLock<'_> {
     fn enter_unlock_code(&self, key_store: &KeyStore) -> anyhow::Result<()> {
         let typed = unlock_code::read_unlock_code(self.arguments.unlock_code_file.as_deref(), self.console)?;
-        let lang = self.console.lang;
         self.console.print_line(match key_store.try_unlock_code(&typed, now_ms(&self.config))? {
-            UnlockCodeResult::Opened => say!(lang, "lock-card-opened"),
-            UnlockCodeResult::Right => say!(lang, "lock-card-right"),
+            UnlockCodeResult::Opened => text!("lock-card-opened"),
+            UnlockCodeResult::Right => text!("lock-card-right"),
             UnlockCodeResult::Mistyped => bail!(Phrase("server-unlock-code-typing-mistake")),
             UnlockCodeResult::Foreign => bail!(Phrase("server-not-server-unlock-code")),
         });
@@ -108,11 +100,9 @@ impl ServerToLock<'_> {
         let Config { tls, node, .. } = &self.config;
         let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
         let own = [&self.config_file, &tls.roots, &tls.certificate, &node.data_dir].map(PathBuf::clone);
-        let own = own
-            .into_iter()
-            .chain([KeyStore::directory(&self.config_file)])
-            .chain(self.web_app().paths_needed_while_locked());
-        let is_needed = own.into_iter().any(|own| real(&file).starts_with(real(&own)));
+        let own = own.into_iter().chain([KeyStore::directory(&self.config_file)]);
+        let mut own = own.chain(self.web_app().paths_needed_while_locked());
+        let is_needed = own.any(|own| real(&file).starts_with(real(&own)));
         ensure!(!is_needed, text!("server-must-stay-on-disk", file));
         key_store.unlocked()?.move_file_into_store(&file)?;
         self.console.print_line(text!("lock-added", file = file.display()));
@@ -123,11 +113,7 @@ impl ServerToLock<'_> {
         // Release the key store at once, so that the node does not wait for it while a person types.
         drop(key_store.unlocked()?);
         self.check_unlock_code_file()?;
-        let unlock_code = unlock_code::issue_unlock_code(
-            &self.config.node.name,
-            self.arguments.unlock_code_file.as_deref(),
-            self.console,
-        )?;
+        let unlock_code = self.issue_unlock_code()?;
         let mut open = key_store.unlocked()?;
         open.sealed.set_unlock_code(&open.contents, &unlock_code)?;
         open.contents.unlock_code_checked_ms = now_ms(&self.config);
@@ -156,6 +142,10 @@ impl ServerToLock<'_> {
         Ok(())
     }
 
+    fn issue_unlock_code(&self) -> anyhow::Result<RecoveryKey> {
+        unlock_code::issue_unlock_code(&self.config.node.name, self.arguments.unlock_code_file.as_deref(), self.console)
+    }
+
     fn check_unlock_code_file(&self) -> anyhow::Result<()> {
         let file = self.arguments.unlock_code_file.as_deref();
         unlock_code::check_code_destination(file)?;
@@ -172,11 +162,7 @@ impl ServerToLock<'_> {
         self.config.chunks.simulated_media || self.config.listen.peer.ip().is_loopback()
     }
 
-    fn web_app(&self) -> super::setup::WebAppInstallation<'_> {
-        super::setup::WebAppInstallation {
-            config_file: &self.config_file,
-            is_trial: self.is_trial(),
-            console: self.console,
-        }
+    fn web_app(&self) -> WebAppInstallation<'_> {
+        WebAppInstallation { config_file: &self.config_file, is_trial: self.is_trial(), console: self.console }
     }
 }

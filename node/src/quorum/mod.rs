@@ -13,12 +13,13 @@ mod tests;
 use super::common::ownership::ChownOnDrop;
 use super::common::{ConfigArguments, exit};
 use crate::common::console::Output;
+use crate::common::console::write_line;
+use crate::common::node_directory::{load_node_identity, open_cipher};
 use anyhow::{Context, anyhow, bail, ensure};
 use bytes::Bytes;
 use error::{RecoverError, format_for_terminal};
 use plantao_json::{Object, object};
 use plantao_net::identity::Identity;
-use plantao_node_app::app::decrypt_storage_key;
 use plantao_node_app::config::Config;
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{Entropy, SystemEntropy};
@@ -30,7 +31,6 @@ use plantao_node_rules::codec;
 use plantao_node_rules::command::{Actor, Envelope, Tag};
 use plantao_node_rules::recovery::Recovery;
 use plantao_node_rules::{ClusterTime, Command, NodeId};
-use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::storage::fs::{DataDir, read_bounded};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::metadata::recovery_markers;
@@ -41,8 +41,7 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::Arc;
-use survivor::{Survivor, SurvivorJson};
+use survivor::{Survivor, SurvivorJson, SurvivorMember};
 
 const REPORT_BYTES_MAX: u64 = 1 << 20;
 
@@ -123,31 +122,24 @@ fn print_surviving_node_report(arguments: &ShowArguments) -> anyhow::Result<Exit
         let bytes = read_bounded(path, REPORT_BYTES_MAX)?;
         let other: SurvivorJson =
             serde_json::from_slice(&bytes).with_context(|| text!("server-not-json-of-plantaod-quorum", path))?;
-        ensure!(
-            other.cluster_id == ours.cluster_id && other.incarnation == ours.incarnation,
-            text!("server-from-another-cluster-or-incarnation", file = path.display())
-        );
+        let is_same_cluster = other.cluster_id == ours.cluster_id && other.incarnation == ours.incarnation;
+        ensure!(is_same_cluster, text!("server-from-another-cluster-or-incarnation", file = path.display()));
         others.push(other);
     }
     let all: Vec<&SurvivorJson> = std::iter::once(&ours).chain(&others).collect();
     let keep = SurvivorJson::most_up_to_date(&all).map(|best| best.name.clone());
-    let mut out = std::io::stdout();
     if arguments.output == Output::Json {
-        let report = object! { keep: Option<String> = keep, ..Object::new(&ours) };
-        writeln!(std::io::stdout(), "{report:#}")?;
+        write_line(format_args!("{:#}", object! { keep: Option<String> = keep, ..Object::new(&ours) }))?;
         return Ok(ExitCode::SUCCESS);
     }
-    print_survivor(&mut out, &ours)?;
+    print_survivor(&mut std::io::stdout(), &ours)?;
     if !others.is_empty() {
         for other in &all {
             let last = other.last.map_or_else(|| "nothing".to_owned(), |last| format_entry_id(&last));
-            writeln!(out, "{}", text!("server-compared", node = other.node, name = other.name, last))?;
+            write_line(text!("server-compared", node = other.node, name = other.name, last))?;
         }
-        writeln!(
-            out,
-            "{}",
-            text!("server-keep", keep = keep.as_deref().unwrap_or(Phrase("server-none-of-them-can-trusted").local()))
-        )?;
+        let keep = keep.as_deref().unwrap_or(Phrase("server-none-of-them-can-trusted").local());
+        write_line(text!("server-keep", keep))?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -157,50 +149,20 @@ fn format_entry_id(last: &StoredEntryId) -> String {
 }
 
 fn print_survivor(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io::Result<()> {
-    writeln!(
-        out,
-        "{}",
-        text!(
-            "server-cluster-cluster-cluster-id-incarnation-incarnation",
-            cluster = survivor_json.cluster,
-            cluster_id = survivor_json.cluster_id,
-            incarnation = survivor_json.incarnation
-        )
-    )?;
-    let (keyed, voter) = (
-        if survivor_json.keyed { Phrase("server-keyed").local() } else { Phrase("server-keyless").local() },
-        if survivor_json.voter { Phrase("server-voter").local() } else { Phrase("server-learner").local() },
-    );
-    writeln!(
-        out,
-        "{}",
-        text!("server-shown-node", node = survivor_json.node, name = survivor_json.name, keyed, voter)
-    )?;
-    let last = survivor_json.last.map_or_else(
-        || Phrase("server-no-entry").to_string(),
-        |last| text!("server-last", last = format_entry_id(&last)).to_string(),
-    );
-    let at = survivor_json
-        .last_written_at
-        .as_ref()
-        .map_or_else(String::new, |at| text!("server-last-write-at", at).to_string());
+    let SurvivorJson { cluster, cluster_id, incarnation, node, name, last, last_written_at, .. } = survivor_json;
+    let role = |is_voter| if is_voter { Phrase("server-voter").local() } else { Phrase("server-learner").local() };
+    let title = text!("server-cluster-cluster-cluster-id-incarnation-incarnation", cluster, cluster_id, incarnation);
+    writeln!(out, "{title}")?;
+    let keyed = if survivor_json.keyed { Phrase("server-keyed").local() } else { Phrase("server-keyless").local() };
+    writeln!(out, "{}", text!("server-shown-node", node, name, keyed, voter = role(survivor_json.voter)))?;
+    let last = last.map(|last| text!("server-last", last = format_entry_id(&last)).to_string());
+    let last = last.unwrap_or_else(|| Phrase("server-no-entry").to_string());
+    let at = last_written_at.as_ref().map_or_else(String::new, |at| text!("server-last-write-at", at).to_string());
     let (committed, applied) = (survivor_json.committed_index, survivor_json.applied_index);
     writeln!(out, "{}", text!("server-log-committed-for-certain-up", last, at, committed, applied))?;
-    for member in &survivor_json.members {
-        let role = if member.voter { Phrase("server-voter").local() } else { Phrase("server-learner").local() };
-        let this = if member.id == survivor_json.node { Phrase("server-node").local() } else { "" };
-        writeln!(
-            out,
-            "{}",
-            text!(
-                "server-member-at",
-                id = member.id,
-                name = member.name,
-                peer_address = member.peer_address,
-                role,
-                this
-            )
-        )?;
+    for SurvivorMember { id, name, peer_address, voter, .. } in &survivor_json.members {
+        let this = if id == node { Phrase("server-node").local() } else { "" };
+        writeln!(out, "{}", text!("server-member-at", id, name, peer_address, role = role(*voter), this))?;
     }
     if survivor_json.changing {
         writeln!(out, "{}", Phrase("server-change-change-of-membership-under"))?;
@@ -219,23 +181,18 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
     let data_dir = DataDir::new(&config.node.data_dir);
     let _owner = ChownOnDrop::for_directory(&data_dir);
     let _lock = data_dir.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
-    let identity = NodeIdentity::load(&data_dir.identity_file()).context(Phrase("server-not-node-directory"))?;
-    let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
-    recovery_markers::check_not_superseded(&data_dir).map_err(|mark| refused(mark.into()))?;
-    let pending = recovery_markers::read_pending_recovery(&data_dir).map_err(|mark| refused(mark.into()))?;
+    let identity = load_node_identity(&data_dir)?;
+    recovery_markers::check_not_superseded(&data_dir).map_err(refused)?;
+    let pending = recovery_markers::read_pending_recovery(&data_dir).map_err(refused)?;
     let (plan, seal) = if let Some(begun) = pending {
-        let key = decrypt_storage_key(&config, &data_dir, &identity)?;
-        (begun, Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy)))
+        (begun, open_cipher(&config, &data_dir, &identity)?)
     } else {
-        let survivor = Survivor::open(&config, &data_dir).map_err(|error| match error.downcast::<RecoverError>() {
-            Ok(error) => refused(error),
-            Err(error) => error,
-        })?;
+        let survivor = Survivor::open(&config, &data_dir)
+            .map_err(|error| error.downcast::<RecoverError>().map_or_else(|other| other, refused))?;
         check_kept_node(&survivor, &arguments.keep).map_err(refused)?;
-        if arguments.confirm.is_none() || arguments.reason.is_none() {
+        let (Some(_), Some(reason)) = (&arguments.confirm, &arguments.reason) else {
             return print_plan(&survivor).map(|()| ExitCode::from(exit::USAGE));
-        }
-        let reason = arguments.reason.as_deref().unwrap_or_default();
+        };
         let origin = RequestOrigin { operator: None, reason };
         (plan_recovery(&survivor, &origin, SystemClock.now(), &SystemEntropy)?, survivor.seal)
     };
@@ -243,9 +200,7 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
         bail!(text!("server-recovery-begun-here", cluster_name = identity.cluster_name));
     };
     if *confirmed != identity.cluster_name {
-        let cluster = identity.cluster_name;
-        let given = confirmed.clone();
-        return Err(refused(RecoverError::OtherCluster { cluster, given }));
+        return Err(refused(RecoverError::OtherCluster { cluster: identity.cluster_name, given: confirmed.clone() }));
     }
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
     let identity = runtime.block_on(steps::execute_recovery(&data_dir, &plan, seal, &mut |_| Ok(())))?;
@@ -262,8 +217,7 @@ pub(super) fn recover_stopped_node(config: &Config, order: &AcceptedQuorumRecove
     let data_dir = DataDir::new(&config.node.data_dir);
     let _owner = ChownOnDrop::for_directory(&data_dir);
     let _lock = data_dir.lock().context(Phrase("server-directory-in-use-2"))?;
-    let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
-    recovery_markers::check_no_recovery_marker(&data_dir).map_err(|mark| refused(mark.into()))?;
+    recovery_markers::check_no_recovery_marker(&data_dir).map_err(refused)?;
     let survivor = Survivor::open(config, &data_dir)?;
     check_kept_node(&survivor, &[survivor.identity.node.to_string()]).map_err(refused)?;
     let origin = RequestOrigin { operator: Some(order.operator), reason: &order.reason };
@@ -272,42 +226,31 @@ pub(super) fn recover_stopped_node(config: &Config, order: &AcceptedQuorumRecove
     Ok(runtime.block_on(steps::execute_recovery(&data_dir, &plan, survivor.seal, &mut |_| Ok(())))?.incarnation)
 }
 
-/// Checks that `keep` names exactly this node, that its directory can be trusted, and that it is not a majority by itself.
-fn check_kept_node(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> {
-    let names = |ids: &BTreeSet<u64>| {
-        let named = survivor.membership.members.iter().filter(|member| ids.contains(&member.id));
-        named.map(|member| member.member.name.as_str()).collect::<Vec<_>>().join(", ")
-    };
-    let mut kept = BTreeSet::new();
-    for wanted in keep {
-        let by_name: Vec<u64> = survivor
-            .membership
-            .members
-            .iter()
-            .filter(|member| member.member.name == *wanted || member.id.to_string() == *wanted)
-            .map(|member| member.id)
-            .collect();
-        match by_name.as_slice() {
-            [one] => kept.insert(*one),
-            // No member matches, or a removed and a new node share the name. A node id is unambiguous.
-            _ => return Err(wrong_kept_node_error(survivor, keep)),
-        };
-    }
-    if survivor.membership.is_quorum(&kept) {
-        return Err(RecoverError::Majority { voters: names(&survivor.membership.voters()) });
-    }
-    if kept != BTreeSet::from([survivor.identity.node.get()]) {
-        return Err(wrong_kept_node_error(survivor, keep));
-    }
-    match &survivor.untrusted {
-        Some(why) => Err(RecoverError::Untrusted { why: why.clone() }),
-        None => Ok(()),
-    }
+fn refused(error: impl Into<RecoverError>) -> anyhow::Error {
+    anyhow!(format_for_terminal(&error.into()))
 }
 
-fn wrong_kept_node_error(survivor: &Survivor, keep: &[String]) -> RecoverError {
-    let node = format!("{} ({})", survivor.identity.node, survivor.identity.name);
-    RecoverError::Kept { kept: keep.join(","), node }
+/// Checks that `keep` names exactly this node, that its directory can be trusted, and that it is not a majority by itself.
+fn check_kept_node(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> {
+    let Survivor { membership, identity, .. } = survivor;
+    let wrong_node =
+        || RecoverError::Kept { kept: keep.join(","), node: format!("{} ({})", identity.node, identity.name) };
+    let mut kept = BTreeSet::new();
+    for wanted in keep {
+        let named = membership.members.iter().filter(|it| it.member.name == *wanted || it.id.to_string() == *wanted);
+        // Fails if no member matches, or if a removed and a new node share the name. A node id is unambiguous.
+        let [one] = Vec::from_iter(named)[..] else { return Err(wrong_node()) };
+        kept.insert(one.id);
+    }
+    if membership.is_quorum(&kept) {
+        let ids = membership.voters();
+        let voters = membership.members.iter().filter(|it| ids.contains(&it.id)).map(|it| it.member.name.as_str());
+        return Err(RecoverError::Majority { voters: Vec::from_iter(voters).join(", ") });
+    }
+    if kept != BTreeSet::from([identity.node.get()]) {
+        return Err(wrong_node());
+    }
+    survivor.untrusted.clone().map_or(Ok(()), |why| Err(RecoverError::Untrusted { why }))
 }
 
 /// The origin of a request for quorum recovery.
@@ -325,10 +268,8 @@ fn plan_recovery(
     now: ClusterTime,
     entropy: &dyn Entropy,
 ) -> anyhow::Result<PendingRecovery> {
-    ensure!(
-        (1..=REASON_BYTES_MAX).contains(&origin.reason.trim().len()),
-        text!("server-reason-must-say-why", reason_bytes_max = REASON_BYTES_MAX)
-    );
+    let has_reason = (1..=REASON_BYTES_MAX).contains(&origin.reason.trim().len());
+    ensure!(has_reason, text!("server-reason-must-say-why", reason_bytes_max = REASON_BYTES_MAX));
     let identity = &survivor.identity;
     let us = identity.node.get();
     let member = survivor.membership.member(us).context(Phrase("server-node-not-member"))?;
@@ -372,45 +313,23 @@ fn print_plan(survivor: &Survivor) -> anyhow::Result<()> {
     let recovery_begun = false;
     let survivor_json = survivor.to_json(recovery_begun);
     print_survivor(&mut std::io::stdout(), &survivor_json)?;
-    let question = text!(
-        "server-nothing-done",
-        incarnation = survivor_json.incarnation.saturating_add(1),
-        name = survivor_json.name,
-        cluster = survivor_json.cluster
-    )
-    .to_string();
-    eprintln!("{}", question);
+    let SurvivorJson { incarnation, name, cluster, .. } = survivor_json;
+    eprintln!("{}", text!("server-nothing-done", incarnation = incarnation.saturating_add(1), name, cluster));
     Ok(())
 }
 
 fn print_recovery_report(identity: &NodeIdentity, plan: &PendingRecovery, output: Output) -> anyhow::Result<()> {
-    let next = vec![
-        "plantaod run".to_owned(),
-        "plantao status".to_owned(),
-        Phrase("server-plantao-member-add-name").to_string(),
-    ];
-    let mut out = std::io::stdout();
+    let next =
+        vec!["plantaod run".into(), "plantao status".into(), Phrase("server-plantao-member-add-name").to_string()];
+    let NodeIdentity { cluster_name: cluster, incarnation, name, .. } = identity.clone();
     if output == Output::Json {
-        let recovered = RecoveryReport {
-            schema_version: 1,
-            kind: "recovered",
-            cluster: identity.cluster_name.clone(),
-            incarnation: identity.incarnation,
-            node: identity.node.get(),
-            name: identity.name.clone(),
-            last: plan.base,
-            next,
-        };
-        writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(&recovered)?)?;
-        return Ok(());
+        let node = identity.node.get();
+        let last = plan.base;
+        let report =
+            RecoveryReport { schema_version: 1, kind: "recovered", cluster, incarnation, node, name, last, next };
+        return Ok(write_line(serde_json::to_string_pretty(&report)?)?);
     }
-    let (name, cluster) = (&identity.name, &identity.cluster_name);
-    writeln!(
-        out,
-        "{}",
-        text!("server-cluster-goes-on-as-incarnation", cluster, incarnation = identity.incarnation, name)
-    )?;
+    write_line(text!("server-cluster-goes-on-as-incarnation", cluster, incarnation, name))?;
     let last = plan.base.map_or(0, |base| base.index);
-    writeln!(out, "{}", text!("server-everything-up-to-entry-kept", last, next = next.join("; ")))?;
-    Ok(())
+    Ok(write_line(text!("server-everything-up-to-entry-kept", last, next = next.join("; ")))?)
 }

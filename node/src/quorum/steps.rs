@@ -57,18 +57,18 @@ pub(super) async fn execute_recovery(
     }
     after_step(RecoveryStep::PlanWritten)?;
     let mut identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-identity-cannot-read"))?;
-    ensure!(
-        identity.cluster.to_string() == plan.cluster && identity.node.get() == plan.node,
-        Phrase("server-recovery-begun-here-another-node")
-    );
+    let is_own_plan = identity.cluster.to_string() == plan.cluster && identity.node.get() == plan.node;
+    ensure!(is_own_plan, Phrase("server-recovery-begun-here-another-node"));
     if identity.incarnation < plan.incarnation {
         identity = identity
             .begin_incarnation(&data.identity_file(), plan.incarnation)
             .context(Phrase("server-new-incarnation-cannot-written"))?;
     }
     after_step(RecoveryStep::Identity)?;
-    write_recovery_entries(data, &identity, plan, Arc::clone(&seal), after_step).await?;
-    verify_log_matches_plan(data, &identity, plan, seal).await?;
+    let open_log = || Wal::open(data, log_identity(&identity), Arc::clone(&seal), WalOptions::default());
+    let wal = open_log().context(Phrase("server-log-cannot-trusted-any-more"))?;
+    write_recovery_entries(wal, plan, after_step).await?;
+    verify_log_matches_plan(open_log().context(Phrase("server-log-written-not-open"))?, plan).await?;
     recovery_markers::remove_recovery_marker(data)?;
     Ok(identity)
 }
@@ -80,18 +80,9 @@ fn planned_entries(plan: &PendingRecovery) -> Vec<LogEntry> {
     ids.zip(&plan.payloads).map(|(id, payload)| LogEntry { id, payload: payload.clone().into() }).collect()
 }
 
-async fn write_recovery_entries(
-    data: &DataDir,
-    identity: &NodeIdentity,
-    plan: &PendingRecovery,
-    seal: Arc<dyn PayloadCipher>,
-    after_step: StepHook<'_>,
-) -> anyhow::Result<()> {
-    let wal = Wal::open(data, log_identity(identity), seal, WalOptions::default())
-        .context(Phrase("server-log-cannot-trusted-any-more"))?;
-    wal.save_vote(StoredVote { term: plan.term, node: plan.node, committed: true })
-        .await
-        .context(Phrase("server-vote-cannot-written"))?;
+async fn write_recovery_entries(wal: Wal, plan: &PendingRecovery, after_step: StepHook<'_>) -> anyhow::Result<()> {
+    let vote = StoredVote { term: plan.term, node: plan.node, committed: true };
+    wal.save_vote(vote).await.context(Phrase("server-vote-cannot-written"))?;
     after_step(RecoveryStep::Vote)?;
     let base = plan.base.map(EntryId::from);
     if let Some(base) = base.filter(|base| wal.state().last < Some(*base)) {
@@ -104,9 +95,8 @@ async fn write_recovery_entries(
     let missing = planned.get(written..).unwrap_or_default().to_vec();
     if !missing.is_empty() {
         let (tell, receiver) = oneshot::channel();
-        wal.append(missing, move |synced| drop(tell.send(synced)))
-            .await
-            .context(Phrase("server-entries-cannot-written"))?;
+        let on_sync = move |synced| drop(tell.send(synced));
+        wal.append(missing, on_sync).await.context(Phrase("server-entries-cannot-written"))?;
         receiver.await.context(Phrase("server-log-stopped"))?.context(Phrase("server-entries-cannot-synced"))?;
     }
     after_step(RecoveryStep::Entries)?;
@@ -126,15 +116,8 @@ async fn count_written_entries(wal: &Wal, base: Option<EntryId>, planned: &[LogE
     Ok(found.len())
 }
 
-/// Opens the log as the next start will, and checks that it matches the plan.
-async fn verify_log_matches_plan(
-    data: &DataDir,
-    identity: &NodeIdentity,
-    plan: &PendingRecovery,
-    seal: Arc<dyn PayloadCipher>,
-) -> anyhow::Result<()> {
-    let wal = Wal::open(data, log_identity(identity), seal, WalOptions::default())
-        .context(Phrase("server-log-written-not-open"))?;
+/// Checks that the log, opened anew as the next start will open it, matches the plan.
+async fn verify_log_matches_plan(wal: Wal, plan: &PendingRecovery) -> anyhow::Result<()> {
     let planned = planned_entries(plan);
     let last = planned.last().map(|entry| entry.id);
     let state = wal.state();

@@ -2,21 +2,20 @@
 //! module writes nothing.
 
 use super::error::RecoverError;
+use crate::common::node_directory::{load_node_identity, open_cipher, state_options};
 use anyhow::Context;
-use plantao_node_app::app::{decrypt_storage_key, log_identity, state_owner};
+use plantao_node_app::app::log_identity;
 use plantao_node_app::config::Config;
-use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::consensus::log_store::proposal_in_payload;
 use plantao_node_raft::consensus::offline::{OfflineMembership, membership_in_payload, membership_of_state};
 use plantao_node_rules::ClusterTime;
 use plantao_node_rules::codec;
-use plantao_node_rules::rows;
 use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::metadata::recovery_markers::StoredEntryId;
 use plantao_node_store::storage::open_state;
-use plantao_node_store::storage::open_state::{StateOptions, StateOrigin};
+use plantao_node_store::storage::open_state::StateOrigin;
 use plantao_node_store::storage::snapshot::SnapshotStore;
 use plantao_node_store::storage::wal::{EntryId, Wal, WalOptions, WalState};
 use plantao_text::{Phrase, text};
@@ -77,30 +76,20 @@ pub(super) struct SurvivorMember {
 impl Survivor {
     /// Opens the directory; the caller holds its lock.
     pub(super) fn open(config: &Config, data: &DataDir) -> anyhow::Result<Self> {
-        let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
-        let key = decrypt_storage_key(config, data, &identity)?;
-        let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
+        let identity = load_node_identity(data)?;
+        let seal = open_cipher(config, data, &identity)?;
         let untrusted = |why: anyhow::Error| RecoverError::Untrusted { why: format!("{why:#}") };
         let wal = Wal::open(data, log_identity(&identity), seal.clone(), WalOptions::default())
             .context(Phrase("server-log-cannot-trusted-2"))
             .map_err(untrusted)?;
         let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())
             .context(Phrase("server-snapshots-cannot-read-2"))?;
-        let options = StateOptions {
-            dir: data.state_dir(),
-            owner: state_owner(&identity),
-            engine: config.storage.engine,
-            cipher: seal.clone(),
-            schema: rows::SCHEMA,
-        };
-        let opened = open_state::open(&options, &snapshots)
+        let opened = open_state::open(&state_options(config, &identity, &seal), &snapshots)
             .context(Phrase("server-state-cannot-opened-2"))
             .map_err(untrusted)?;
         let meta = opened.store.meta();
         let log = wal.state();
-        let place =
-            |id: plantao_node_store::storage::state::EntryId| EntryId { term: id.term, node: id.node, index: id.index };
-        let applied = meta.applied.map(place);
+        let applied = meta.applied.map(|id| EntryId { term: id.term, node: id.node, index: id.index });
         let mut survivor = Self {
             membership: membership_of_state(&meta.membership).context(Phrase("server-membership"))?.unwrap_or_default(),
             last: log.last.max(applied),

@@ -8,9 +8,10 @@ use plantao_node_raft::consensus::offline::{OfflineMember, OfflineMembership};
 use plantao_node_raft::consensus::types::Member;
 use plantao_node_rules::ClusterId;
 use plantao_node_rules::command::Role;
-use plantao_node_store::crypto::StorageKey;
+use plantao_node_store::crypto::{StorageCipher, StorageKey};
 use plantao_node_store::storage::metadata::recovery_markers::MarkerError;
 use plantao_node_store::storage::wal::{EntryId, LogEntry, StoredVote, Wal, WalOptions, WalState};
+use std::sync::Arc;
 use tempfile::TempDir;
 
 const OWN_NODE: u64 = 3;

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 /// A locked data directory that is being restored. Dropping it before the restore finishes empties it.
 pub(super) struct RestoringDirectory {
-    data: DataDir,
+    pub(super) data: DataDir,
     _lock: DirectoryLock,
 }
 
@@ -26,23 +26,14 @@ impl RestoringDirectory {
         if data.restoring_marker().exists() {
             remove_restored_files(&data).context(Phrase("server-files-of-interrupted-restore"))?;
         }
-        let of_a_node = [
-            data.recovery_marker(),
-            data.superseded_marker(),
-            data.starts_file(),
-            data.peers_file(),
-            data.journal_dir(),
-        ];
-        if let Some(found) = restored_paths(&data).iter().chain(&of_a_node).find(|path| has_content(path)) {
+        let markers = [data.recovery_marker(), data.superseded_marker()];
+        let of_a_node = markers.into_iter().chain([data.starts_file(), data.peers_file(), data.journal_dir()]);
+        if let Some(found) = restored_paths(&data).into_iter().chain(of_a_node).find(|path| has_content(path)) {
             bail!(text!("server-left-over-from-another-node", found));
         }
         create_dir_durably(&data.restoring_marker())?;
         data.create()?;
         Ok(Self { data, _lock: lock })
-    }
-
-    pub(super) fn data(&self) -> &DataDir {
-        &self.data
     }
 
     /// Returns a folder for temporary files that the node will not need.

@@ -15,7 +15,10 @@ pub(crate) fn chunk_copier<'a>(
     config: &Config,
     sources: &'a ArchiveSources,
 ) -> anyhow::Result<impl FnMut(ChunkId) -> anyhow::Result<bool> + use<'a>> {
-    let directory = open_directory(config)?;
+    let Platform { clock, entropy, .. } = Platform::default();
+    let options = ChunkDirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
+    let directory =
+        ChunkDirectory::open(options, clock, entropy).context(Phrase("server-chunk-directory-cannot-made"))?;
     Ok(move |chunk| put_chunk(&directory, sources, chunk))
 }
 
@@ -28,12 +31,6 @@ pub(super) fn count_incomplete_images(sources: &ArchiveSources, view: &dyn View)
         count += u64::from(chunks_of_image(view, &image)?.iter().any(|chunk| !listed.contains(chunk)));
     }
     Ok(count)
-}
-
-fn open_directory(config: &Config) -> anyhow::Result<ChunkDirectory> {
-    let Platform { clock, entropy, .. } = Platform::default();
-    let options = ChunkDirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
-    ChunkDirectory::open(options, clock, entropy).context(Phrase("server-chunk-directory-cannot-made"))
 }
 
 fn put_chunk(directory: &ChunkDirectory, sources: &ArchiveSources, chunk: ChunkId) -> anyhow::Result<bool> {

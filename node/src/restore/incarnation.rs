@@ -31,7 +31,7 @@ use plantao_node_rules::rows::{ConsentRow, prefix};
 use plantao_node_rules::security::{computers, privacy};
 use plantao_node_rules::{
     Actor, ActorId, Changes, ChunkId, ClusterTime, Command, ConsentId, Envelope, Interval, LogId, NodeId, Outcome,
-    Overlay, PatientId, View, layout, rows,
+    Overlay, PatientId, View, codec, layout, rows,
 };
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::state::{EntryId, StateBatch, StateStore};
@@ -99,10 +99,7 @@ impl ChangesKeptAcrossRestore {
         }
         for row in rows::people(&newest)? {
             if let Some(then) = rows::person(restored, row.id)? {
-                later.ended.insert(
-                    rows::person_row_key(row.id),
-                    Some(plantao_node_rules::codec::encode_row(&then.merge_for_restore(row))),
-                );
+                later.ended.insert(rows::person_row_key(row.id), Some(codec::encode_row(&then.merge_for_restore(row))));
             }
         }
         later.ended.extend(privacy::carry_over_privacy_rows(restored, &newest, newest_at)?);
@@ -177,9 +174,8 @@ pub(super) fn begin_incarnation(
 ) -> anyhow::Result<u64> {
     let node = identity.node;
     let at = platform.clock.now().max(replayed.time);
-    let voters = layout::effective_roles(&state)?
-        .into_iter()
-        .filter(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
+    let roles = layout::effective_roles(&state)?.into_iter();
+    let voters = roles.filter(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
     let recovery = Recovery {
         incarnation: identity.incarnation,
         kept: vec![node],
@@ -197,21 +193,15 @@ pub(super) fn begin_incarnation(
     rows.write(later.ended);
     rows.write(people::programs::clear_program_secrets(&rows)?);
     rows.write(privacy::record_replaced_server(&rows, node, at)?);
-    rows.write(prepare_restore(
-        &state,
-        cluster,
-        FirstRestoredNode { node, description, next_node: NodeId(later.next_node), at },
-    )?);
-
-    rows.write(if choices.images == ImageRestoreTiming::Later {
-        mark_awaiting_image_restore(&rows)?
-    } else {
-        clear_awaiting_image_restore()
+    let first_node = FirstRestoredNode { node, description, next_node: NodeId(later.next_node), at };
+    rows.write(prepare_restore(&state, cluster, first_node)?);
+    rows.write(match choices.images {
+        ImageRestoreTiming::Later => mark_awaiting_image_restore(&rows)?,
+        ImageRestoreTiming::Now => clear_awaiting_image_restore(),
     });
-    rows.write(if choices.mailing == RestoredMailPolicy::End {
-        disable_mail(&state)?
-    } else {
-        pause_mail_after_restore(&state, at)?
+    rows.write(match choices.mailing {
+        RestoredMailPolicy::End => disable_mail(&state)?,
+        RestoredMailPolicy::Hold => pause_mail_after_restore(&state, at)?,
     });
     let revocations = later.revocations.len() as u64;
     let mut applied =
@@ -223,10 +213,8 @@ pub(super) fn begin_incarnation(
         applied.index += 1;
         let envelope = Envelope { proposed_at: at, ..node_envelope(node, actor, command, at, &*platform.entropy) };
         let done = plantao_node_rules::apply(&rows, LogId { term: applied.term, index: applied.index }, &envelope)?;
-        ensure!(
-            matches!(done.outcome, Outcome::Confirmed { .. }),
-            text!("server-restored-database-rejected-step", outcome = format!("{:?}", done.outcome))
-        );
+        let is_confirmed = matches!(done.outcome, Outcome::Confirmed { .. });
+        ensure!(is_confirmed, text!("server-restored-database-rejected-step", outcome = format!("{:?}", done.outcome)));
         rows.write(done.changes);
     }
     let changes = rows.into_changes();

@@ -15,9 +15,12 @@ use super::archive::losses::BackupCopyLosses;
 use super::archive::{ChunkScan, erasures};
 use super::bootstrap::init;
 use super::common::ConfigArguments;
+use super::common::node_directory::state_options;
 use super::common::ownership::ChownOnDrop;
 use crate::common::console::Output;
 use crate::common::console::json_header;
+use crate::common::console::{write_count, write_line};
+use crate::common::protect_memory;
 use access::Person;
 use anyhow::{Context, bail};
 use directory::RestoringDirectory;
@@ -27,14 +30,14 @@ pub(super) use incarnation::{ImageRestoreTiming, RestoreChoices, RestoredMailPol
 use plantao_json::object;
 use plantao_net::identity::Identity;
 use plantao_net::time::format_rfc3339;
-use plantao_node_app::app::{Platform, load_certificates, log_identity, state_owner};
+use plantao_node_app::app::{Platform, load_certificates, log_identity};
 use plantao_node_app::config::Config;
 use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay};
 use plantao_node_raft::transport::{InstallError, TlsReloader};
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::security::computers;
-use plantao_node_rules::{ChunkId, NodeId, View, rows};
+use plantao_node_rules::{ChunkId, NodeId, View};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::{FormatLevelMark, NodeIdentity};
@@ -45,8 +48,7 @@ use plantao_node_store::storage::state::StateStore;
 use plantao_node_store::storage::threads::Parallelism;
 use plantao_node_store::storage::wal::payload_cipher::PayloadCipher;
 use plantao_node_store::storage::wal::{EntryId, StoredVote, Wal, WalOptions};
-use plantao_text::{Phrase, text};
-use std::io::Write;
+use plantao_text::{Phrase, error_chain_text, text};
 use std::sync::Arc;
 use tokio::runtime::Handle;
 
@@ -73,8 +75,7 @@ pub struct RestoreArguments {
 /// # Errors
 /// The directory is not empty, or the archives lack the requested data. No node is created in these cases.
 pub fn run(arguments: &RestoreArguments, runtime: &Handle) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process_protection::protect_process_memory()
-        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    protect_memory()?;
     let mailing = if arguments.no_mail { RestoredMailPolicy::End } else { RestoredMailPolicy::Hold };
     let images = if arguments.images_later { ImageRestoreTiming::Later } else { ImageRestoreTiming::Now };
     let config = arguments.config.load()?;
@@ -82,7 +83,7 @@ pub fn run(arguments: &RestoreArguments, runtime: &Handle) -> anyhow::Result<()>
     let choices = RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
     restore_node(&config, archive, &archive.recovery_key()?, choices, arguments.output, runtime)?;
     if arguments.output == Output::Text {
-        writeln!(std::io::stdout(), "{}", Phrase("server-next-plantaod-run-then-plantao"))?;
+        write_line(Phrase("server-next-plantaod-run-then-plantao"))?;
     }
     Ok(())
 }
@@ -105,10 +106,9 @@ pub(super) fn restore_node(
         }
         Ok(scan.lost_chunks.clone())
     })?;
-    let absent = if choices.images == ImageRestoreTiming::Later {
-        images::count_incomplete_images(&sources, &node.state)?
-    } else {
-        0
+    let absent = match choices.images {
+        ImageRestoreTiming::Later => images::count_incomplete_images(&sources, &node.state)?,
+        ImageRestoreTiming::Now => 0,
     };
     let revoked = sources.revoked_certificates()?;
     let losses = BackupCopyLosses::collect(&sources, &node.replayed, &scan)?;
@@ -153,7 +153,6 @@ fn print_report(
     let RestoreReport { absent, losses, revoked, counts, replayed, consents, hidden, computers, people, is_mail_held } =
         report;
     let time = format_rfc3339(replayed.time.millis()).unwrap_or_default();
-    let mut out = std::io::stdout();
     if output == Output::Json {
         losses.print_file_warnings();
         let report = object! {
@@ -176,48 +175,37 @@ fn print_report(
             ..json_header("restored"),
             ..losses.to_json(),
         };
-        return Ok(writeln!(std::io::stdout(), "{report:#}")?);
+        return Ok(write_line(format_args!("{report:#}"))?);
     }
     let NodeIdentity { cluster_name, node, name, .. } = identity;
-    writeln!(
-        out,
-        "{}",
-        text!("server-cluster-restored-up-to-change", cluster_name, time, index = replayed.last.index)
-    )?;
-    writeln!(out, "{counts}")?;
+    write_line(text!("server-cluster-restored-up-to-change", cluster_name, time, index = replayed.last.index))?;
+    write_line(counts)?;
     if !computers.is_empty() {
-        writeln!(out, "{}", text!("server-backups-of-computers-computers", computers = computers.join(", ")))?;
+        write_line(text!("server-backups-of-computers-computers", computers = computers.join(", ")))?;
     }
-    if consents > 0 {
-        writeln!(out, "{}", text!("server-consents-revoked-since-then-stay", consents))?;
-    }
+    write_count(consents, text!("server-consents-revoked-since-then-stay", consents))?;
     erasures::print_erasure_summary(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
     let newest = format_rfc3339(sources.newest_head().until_ms).unwrap_or_default();
-    writeln!(out, "{}", text!("server-if-clinic-changed-keys-after", newest))?;
+    write_line(text!("server-if-clinic-changed-keys-after", newest))?;
     match revoked {
-        Some(Ok(count)) => writeln!(out, "{}", text!("server-revoked-certificates-stay-revoked", count))?,
-        Some(Err(error)) => writeln!(
-            out,
-            "{}",
-            text!("server-archived-list-of-revoked-certificates", error = plantao_text::error_chain_text(&error))
-        )?,
+        Some(Ok(count)) => write_line(text!("server-revoked-certificates-stay-revoked", count))?,
+        Some(Err(error)) => {
+            write_line(text!("server-archived-list-of-revoked-certificates", error = error_chain_text(&error)))?;
+        }
         None => {}
     }
     losses.print(sources)?;
     access::print_people(&people);
     if choices.images == ImageRestoreTiming::Later {
-        writeln!(out, "{}", text!("server-images-and-computers-backups-still", from = archive.from.join(" ")))?;
+        write_line(text!("server-images-and-computers-backups-still", from = archive.from.join(" ")))?;
     }
-    if absent > 0 {
-        writeln!(out, "{}", text!("server-images-incomplete-on-copy", absent))?;
-    }
+    write_count(absent, text!("server-images-incomplete-on-copy", absent))?;
     if choices.mailing == RestoredMailPolicy::End {
-        writeln!(out, "{}", Phrase("server-e-mail-off-in-restored"))?;
+        write_line(Phrase("server-e-mail-off-in-restored"))?;
     } else if is_mail_held {
-        writeln!(out, "{}", Phrase("server-e-mail-held"))?;
+        write_line(Phrase("server-e-mail-held"))?;
     }
-    writeln!(out, "{}", text!("server-node-only-server-of-restored", node, name))?;
-    Ok(())
+    Ok(write_line(text!("server-node-only-server-of-restored", node, name))?)
 }
 
 /// A node whose rows are restored. Dropping it before [`Self::finish`] removes them.
@@ -254,36 +242,26 @@ impl RestoredNode {
             }
             other => bail!(text!("server-certificate-says-and-node-needs-one", other, cluster = head.grant.cluster)),
         };
+        let incarnation = sources.incarnation_max().checked_add(1);
         let mut identity = NodeIdentity {
             cluster: sources.cluster(),
             cluster_name: head.grant.cluster.clone(),
             node,
             name: config.node.name.clone(),
-            incarnation: sources
-                .incarnation_max()
-                .checked_add(1)
-                .context(Phrase("server-incarnation-numbers-exhausted"))?,
+            incarnation: incarnation.context(Phrase("server-incarnation-numbers-exhausted"))?,
             keyed: true,
             level_mark: None,
         };
         let directory = RestoringDirectory::begin(DataDir::new(&config.node.data_dir))?;
-        let data = directory.data();
         let seal = init::create_key_slots(config, &identity, sources.root_key(), &*platform.entropy)?;
-        let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())?;
-        let options = open_state::StateOptions {
-            dir: data.state_dir(),
-            owner: state_owner(&identity),
-            engine: config.storage.engine,
-            cipher: seal.clone(),
-            schema: rows::SCHEMA,
-        };
+        let snapshots = SnapshotStore::open(&directory.data.snapshots_dir(), seal.clone())?;
+        let options = state_options(config, &identity, &seal);
         let state =
             open_state::open(&options, &snapshots).context(Phrase("server-node-database-cannot-created"))?.store;
 
         let progress = ProgressPrinter::new();
-        let replayed = replay(sources, at_ms, &*state, &|files: u64| {
-            progress.print_if_due(text!("server-rows-files-read", files))
-        })?;
+        let on_file = |files: u64| progress.print_if_due(text!("server-rows-files-read", files));
+        let replayed = replay(sources, at_ms, &*state, &on_file)?;
         let mut later = match at_ms {
             Some(_) => ChangesKeptAcrossRestore::find(sources, &directory.scratch_dir(), &state, &progress)?,
             None => ChangesKeptAcrossRestore::default(),
@@ -306,7 +284,7 @@ impl RestoredNode {
             .build_with_threads(&mut *self.state.freeze()?, Parallelism::Several)
             .context(Phrase("server-snapshot-cannot-written"))?;
         let applied = self.state.checkpoint()?.applied.unwrap_or_default();
-        let wal = Wal::create(self.directory.data(), log_identity(&self.identity), self.seal, WalOptions::default())?;
+        let wal = Wal::create(&self.directory.data, log_identity(&self.identity), self.seal, WalOptions::default())?;
         runtime.block_on(async {
             wal.save_vote(StoredVote { term: applied.term, node: applied.node, committed: true }).await?;
             wal.purge(EntryId { term: applied.term, node: applied.node, index: applied.index }).await?;

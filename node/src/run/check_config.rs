@@ -70,19 +70,15 @@ impl AddressCheck {
     fn run_checks(at: &str, listen: SocketAddr, resolves: impl Fn(&str) -> bool) -> Self {
         let mut check = Self::default();
         let port = at.rsplit_once(':').map_or("7402", |(_, port)| port);
+        let quoted = format!("{at:?}");
         if address::is_loopback(at) && !listen.ip().is_loopback() {
-            check
-                .faults
-                .push(text!("server-node-peer-address-loopback-address", at = format!("{at:?}"), port).to_string());
+            check.faults.push(text!("server-node-peer-address-loopback-address", at = quoted, port).to_string());
         } else if address::is_example_host(at) {
-            check
-                .warnings
-                .push(text!("server-node-peer-address-example-give-node", at = format!("{at:?}")).to_string());
+            check.warnings.push(text!("server-node-peer-address-example-give-node", at = quoted).to_string());
         } else if !resolves(at) {
-            let text = text!("server-node-peer-address", at = format!("{at:?}"), port).to_string();
             // A container's name resolves only while the container runs.
             let list = if address::is_dotless_host(at) { &mut check.warnings } else { &mut check.faults };
-            list.push(text);
+            list.push(text!("server-node-peer-address", at = quoted, port).to_string());
         }
         if listen.port() == 0 {
             check.warnings.push(text!("server-listen-peer", port, ip = listen.ip()).to_string());

@@ -5,6 +5,7 @@
 //! ```
 
 use super::{late_resources, restart};
+use crate::common::protect_memory;
 use crate::common::{ConfigArguments, ownership};
 use crate::quorum;
 use anyhow::Context;
@@ -40,8 +41,7 @@ pub struct RunArguments {
 /// # Errors
 /// The node does not start, or stops by itself.
 pub async fn run(arguments: &RunArguments) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process_protection::protect_process_memory()
-        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    protect_memory()?;
     plantao_node_local::local_cluster::show_sockets_to_parent().context(Phrase("server-demo-relays-cannot-allowed"))?;
     let config_file = &arguments.config.config;
     let config = arguments.config.load().map_err(|error| ownership::explain_permission_error(error, config_file))?;
@@ -158,15 +158,10 @@ fn log_start_warnings(config: &Config) {
 }
 
 fn print_ready_line(app: &App) {
-    let node = app.node();
-    let addresses = app.addresses();
+    let at = app.addresses();
     let mut out = std::io::stdout().lock();
     // A closed pipe is no reason to stop a node.
-    let _ = writeln!(
-        out,
-        "ready node={node} public={} admin={} peer={}",
-        addresses.public, addresses.admin, addresses.peer
-    );
+    let _ = writeln!(out, "ready node={} public={} admin={} peer={}", app.node(), at.public, at.admin, at.peer);
     let _ = out.flush();
 }
 

@@ -40,17 +40,14 @@ enum MissingResource {
 
 impl fmt::Display for MissingResource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Address(key, address) => {
-                write!(f, "{}", text!("server-no-interface-of-server-address", key, ip = address.ip()))
-            }
+        let text = match self {
+            Self::Address(key, address) => text!("server-no-interface-of-server-address", key, ip = address.ip()),
             Self::File(key, path) if KeyFolder::of_key_file(path).is_some() => {
-                write!(f, "{}", text!("server-server-locked-journalctl-u-plantao-unlock", key))
+                text!("server-server-locked-journalctl-u-plantao-unlock", key)
             }
-            Self::File(key, path) => {
-                write!(f, "{}", text!("server-not-there", key, path))
-            }
-        }
+            Self::File(key, path) => text!("server-not-there", key, path),
+        };
+        write!(f, "{text}")
     }
 }
 
@@ -67,10 +64,9 @@ fn find_missing_resources(config: &Config) -> BTreeSet<MissingResource> {
         ("listen.peer", Some(config.listen.peer)),
         ("listen.metrics", config.listen.metrics),
     ];
-    let addresses = addresses.into_iter().filter_map(|(key, address)| Some((key, address?)));
-    let addresses = addresses
-        .filter(|(_, address)| !is_local_address(*address))
-        .map(|(key, address)| MissingResource::Address(key, address));
+    let addresses = addresses.into_iter().filter_map(|(key, address)| {
+        Some(MissingResource::Address(key, address.filter(|address| !is_local_address(*address))?))
+    });
     // An off-site node needs no root key, whatever its configuration says.
     let needs_root_key =
         NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity_file()).is_ok_and(|identity| identity.keyed);

@@ -2,7 +2,7 @@
 //! reads the node's metrics, because the other listeners require a client certificate, and a supervisor has none.
 
 use crate::common::ConfigArguments;
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use plantao_net::transport::http;
 use plantao_node_clinic::metrics::RAFT_LEADER_KNOWN;
 use plantao_node_ops::telemetry::scrape::OWN_PATH;
@@ -33,9 +33,7 @@ pub fn run(arguments: &ProbeArguments) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
     let listen = config.listen.metrics.context(Phrase("server-listen-metrics-not-set"))?;
     let metrics = fetch_metrics(local_address(listen))?;
-    if arguments.leader && !knows_a_leader(&metrics) {
-        bail!(Phrase("server-node-knows-no-leader"));
-    }
+    ensure!(!arguments.leader || knows_a_leader(&metrics), Phrase("server-node-knows-no-leader"));
     Ok(())
 }
 

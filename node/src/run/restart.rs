@@ -30,9 +30,8 @@ pub(super) async fn wait_for_safe_restart_order(
         // A load error is ignored: it may come from settings that only the new program knows, and those have passed its
         // rehearsal.
         let check_next_ports = |()| {
-            arguments
-                .load()
-                .map_or(Ok(()), |next| check_new_ports_free(&listen_addresses(running), &listen_addresses(&next)))
+            let Ok(next) = arguments.load() else { return Ok(()) };
+            check_new_ports_free(&listen_addresses(running), &listen_addresses(&next))
         };
         let check_result = program::check_program_would_start(&BTreeMap::new()).await.and_then(check_next_ports);
         if let Some(why) = start_check.record_result(&check_result) {

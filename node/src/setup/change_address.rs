@@ -4,8 +4,8 @@ use super::service;
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
 use anyhow::{Context as _, ensure};
-use plantao_messages::say;
 use plantao_net::config::ContextsFile;
+use plantao_node_store::storage::fs::{rename_durably, write_durably};
 use plantao_text::{Phrase, text};
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::os::unix::fs::MetadataExt as _;
@@ -20,18 +20,15 @@ pub(crate) struct ChangeAddressArguments {
     config: ConfigArguments,
 }
 
-pub(crate) fn move_to_address(
-    ChangeAddressArguments { address: new, config }: &ChangeAddressArguments,
-    console: Console,
-) -> anyhow::Result<()> {
+pub(crate) fn move_to_address(arguments: &ChangeAddressArguments, console: Console) -> anyhow::Result<()> {
+    let ChangeAddressArguments { address: new, config } = arguments;
     ensure!(!new.is_unspecified() && UdpSocket::bind((*new, 0)).is_ok(), text!("server-not-address-of-server", new));
     let web_app = config.config.with_file_name("web.env");
     let peer = config.load()?.node.peer_address;
     let settings = if web_app.exists() { std::fs::read_to_string(&web_app)? } else { String::new() };
     let hosts = settings.lines().rev().find_map(|line| line.strip_prefix("PLANTAO_WEB_HOST=")).unwrap_or_default();
     let first = |text: &str| text.trim().trim_matches('"').split([',', ':']).next()?.parse::<Ipv4Addr>().ok();
-    let old = first(hosts).or(first(&peer));
-    let old = old.context(Phrase("server-settings-name-no-ip-address"))?;
+    let old = first(hosts).or(first(&peer)).context(Phrase("server-settings-name-no-ip-address"))?;
     // Contexts are changed only if there is just one, because in another network the same private address is another server.
     let contexts = ContextsFile::default_path()
         .ok()
@@ -47,11 +44,7 @@ pub(crate) fn move_to_address(
     } else {
         console.print_line(text!("change-restart-by-hand"));
     }
-    console.print_line(if old == *new {
-        say!(console.lang, "change-not-moved", new)
-    } else {
-        say!(console.lang, "change-moved", old, new)
-    });
+    console.print_line(if old == *new { text!("change-not-moved", new) } else { text!("change-moved", old, new) });
     if first(&peer).is_some_and(|peer| peer != old && peer != *new) {
         console.print_line(text!("change-other-peer-address", peer, file = config.config.display()));
     }
@@ -69,9 +62,8 @@ fn replace_address_in_file(file: &Path, old: IpAddr, new: IpAddr) -> std::io::Re
         address if address.parse() == Ok(old) => word.replace(address, &new.to_string()),
         _ => word.to_owned(),
     });
-    plantao_node_store::storage::fs::write_durably(&next, String::from_iter(words).as_bytes())
-        .map_err(std::io::Error::other)?;
+    write_durably(&next, String::from_iter(words).as_bytes()).map_err(std::io::Error::other)?;
     std::os::unix::fs::chown(&next, Some(was.uid()), Some(was.gid()))?;
     std::fs::set_permissions(&next, was.permissions())?;
-    plantao_node_store::storage::fs::rename_durably(&next, &file).map_err(std::io::Error::other)
+    rename_durably(&next, &file).map_err(std::io::Error::other)
 }

@@ -6,6 +6,7 @@ use super::residence::DataResidence;
 use super::service::ServiceUser;
 use super::{defaults, service};
 use crate::archive::arguments::{ArchiveArguments, display_time_zone, parse_past_time};
+use crate::bootstrap::unseal::{obtain_recovery_key, parse_recovery_key};
 use crate::bootstrap::{date_check, init};
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
@@ -54,13 +55,8 @@ pub(crate) struct SetupArguments {
     restore: Vec<String>,
     #[arg(long, value_name = "TIME", requires = "restore", value_parser = parse_past_time, help = "help-server-install-first-setup-at")]
     at: Option<i64>,
-    #[arg(
-        long = "history",
-        value_name = "ID",
-        requires = "restore",
-        help = "help-server-archived-archive-history",
-        id = "history"
-    )]
+    #[arg(id = "history", long = "history", value_name = "ID", requires = "restore")]
+    #[arg(help = "help-server-archived-archive-history")]
     timeline: Option<String>,
     #[arg(long, requires = "restore", help = "help-server-install-first-setup-accept-loss")]
     accept_loss: bool,
@@ -84,9 +80,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     let mut installation = arguments.installation.inspect_server(&arguments.config, console)?;
     let contexts = ContextsFile::default_path()?;
     match installation.unfinished.clone() {
-        Some(UnfinishedCommand::Setup { ca }) => {
-            return resume_setup(installation, arguments, ca, &contexts, console, runtime);
-        }
+        Some(UnfinishedCommand::Setup { ca }) => return resume_setup(installation, arguments, ca, &contexts, runtime),
         Some(UnfinishedCommand::Join) => bail!(Phrase("server-server-unfinished-installation")),
         None if installation.is_installed() => return check_repeated_setup(&installation, arguments),
         None => installation.clear_interrupted_install()?,
@@ -96,20 +90,10 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
         if archive.is_some() { say!(lang, "install-ask-former-network") } else { say!(lang, "install-ask-network") };
     let cluster_slug =
         console.flag_or_prompt("--network", arguments.cluster.clone(), &question, Some("clinica".into()))?;
-    let name = console.flag_or_prompt(
-        "--name",
-        arguments.name.clone(),
-        &say!(lang, "install-ask-name"),
-        defaults::host_name(),
-    )?;
+    let question = say!(lang, "install-ask-name");
+    let name = console.flag_or_prompt("--name", arguments.name.clone(), &question, defaults::host_name())?;
     let ports = installation.ask_own_address()?;
-    let medium = console.flag_or_prompt(
-        "--authority",
-        arguments.ca.clone(),
-        &say!(lang, "install-ask-medium"),
-        defaults::removable_medium(),
-    )?;
-    let medium = std::path::absolute(medium)?;
+    let medium = std::path::absolute(ask_for_ca_drive(arguments.ca.clone(), console)?)?;
     ensure!(!installation.is_stolen_with_server(&medium), text!("server-on-disk-of-server", medium));
     refuse_used_ca_drive(&medium, name.as_str())?;
     let is_new = !ContextsFile::load_or_empty(&contexts)?.contexts.contains_key(cluster_slug.as_str());
@@ -118,7 +102,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     if let Some(file) = new_key_file.filter(|file| file.exists()) {
         bail!(text!("server-recovery-file-exists", file = file.display(), name));
     }
-    let residence = DataResidence::ask(&mut installation, Country::default(), arguments.basis.clone(), console)?;
+    let residence = DataResidence::ask(&mut installation, Country::default(), arguments.basis.clone())?;
     let now = unix_seconds(SystemTime::now());
     date_check::confirm_date(now, now)?;
 
@@ -137,14 +121,8 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
             restore::restore_node(&config, archive, &phrase, arguments.restore_choices(), Output::Text, runtime)?;
         }
         None => {
-            let key_file = None;
-            runtime.block_on(init::create_cluster_with(
-                &config,
-                cluster_slug.as_str(),
-                &phrase,
-                key_file,
-                &Platform::default(),
-            ))?;
+            let platform = Platform::default();
+            runtime.block_on(init::create_cluster_with(&config, cluster_slug.as_str(), &phrase, None, &platform))?;
             match &arguments.recovery_file {
                 Some(file) => {
                     installation.written.add_paths(new_key_file.filter(|file| !file.exists()).cloned())?;
@@ -158,9 +136,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
         }
     }
     installation.commit_config(&config, &UnfinishedCommand::Setup { ca: medium })?;
-    runtime
-        .block_on(start_first_server(&installation, &config, &ca, &contexts, residence, console))
-        .context(NOT_FINISHED)
+    runtime.block_on(start_first_server(&installation, &config, &ca, &contexts, residence)).context(NOT_FINISHED)
 }
 
 /// Succeeds if an earlier `setup` has installed what `arguments` ask for.
@@ -172,12 +148,8 @@ fn check_repeated_setup(installation: &Installation<'_>, arguments: &SetupArgume
     let file = installation.file.display();
     ensure!(arguments.restore_description().is_none_or(is_repeated), text!("server-restore-differs", file));
     let (cluster, name) = (arguments.cluster.as_ref(), arguments.name.as_ref());
-    installation.check_installed_as_requested(&RequestedSettings {
-        cluster,
-        name,
-        purpose: Some(ServerRole::Unit),
-        roots,
-    })
+    let wanted = RequestedSettings { cluster, name, purpose: Some(ServerRole::Unit), roots };
+    installation.check_installed_as_requested(&wanted)
 }
 
 /// Finishes a `setup` that stopped after it had installed the configuration.
@@ -186,23 +158,16 @@ fn resume_setup(
     arguments: &SetupArguments,
     ca_drive: PathBuf,
     contexts: &Path,
-    console: Console,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
     let config = installation.resume_unfinished_install()?;
-    let residence =
-        DataResidence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone(), console)?;
+    let residence = DataResidence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone())?;
     installation.check_country(&config)?;
-    let why = Phrase("server-ca-encrypted-and-needs-recovery").local();
-    let phrase = crate::bootstrap::unseal::obtain_recovery_key(
-        arguments.recovery_file.as_deref().filter(|file| file.exists()),
-        why,
-        console,
-    )?;
+    let file = arguments.recovery_file.as_deref().filter(|file| file.exists());
+    let phrase = obtain_recovery_key(file, Phrase("server-ca-encrypted-and-needs-recovery"))?;
     let medium = std::path::absolute(arguments.ca.clone().unwrap_or(ca_drive))?;
     let ca = CertificateAuthority::open_with_passphrase(&medium, Some(Passphrase::new(&phrase.to_text())))?;
-    let starting = start_first_server(&installation, &config, &ca, contexts, residence, console);
-    runtime.block_on(starting).context(NOT_FINISHED)
+    runtime.block_on(start_first_server(&installation, &config, &ca, contexts, residence)).context(NOT_FINISHED)
 }
 
 /// Runs the steps that follow the installation of the configuration. Each step is idempotent.
@@ -212,13 +177,11 @@ async fn start_first_server(
     ca: &CertificateAuthority,
     contexts: &Path,
     residence: Option<DataResidence>,
-    console: Console,
 ) -> anyhow::Result<()> {
+    let console = installation.console;
     installation.start_node(config).await?;
-    let node = NodePorts {
-        host: service::local_address(config.listen.admin).ip().to_string(),
-        first: config.listen.public.port(),
-    };
+    let host = service::local_address(config.listen.admin).ip().to_string();
+    let node = NodePorts { host, first: config.listen.public.port() };
     let access = OperatorAccess { name: config.node.name.parse()?, node, contexts, options: ConnectOptions::default() };
     if let Some(key_store) = &installation.key_store {
         // Create the symlink first, so that the operator's key, which is written next, goes into the key store.
@@ -248,9 +211,8 @@ async fn revoke_earlier_certificates(cluster: &Cluster, ca: &CertificateAuthorit
     let issued = ca.issued_certificates()?;
     let known = cluster.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_none());
     let known = known.filter_map(|known| known.certificate);
-    Ok(cluster
-        .revoke_certificates(known.filter(|one| issued.iter().all(|record| record.serial != one.serial)).collect())
-        .await?)
+    let former = known.filter(|one| issued.iter().all(|record| record.serial != one.serial)).collect();
+    Ok(cluster.revoke_certificates(former).await?)
 }
 
 impl SetupArguments {
@@ -288,6 +250,12 @@ impl SetupArguments {
     }
 }
 
+/// Returns the directory that `--authority` names, or else asks for it.
+pub(crate) fn ask_for_ca_drive(flag: Option<PathBuf>, console: Console) -> anyhow::Result<PathBuf> {
+    let question = say!(console.lang, "install-ask-medium");
+    console.flag_or_prompt("--authority", flag, &question, defaults::removable_medium())
+}
+
 fn refuse_used_ca_drive(medium: &Path, name: &str) -> anyhow::Result<()> {
     ensure!(!CA_FILES.iter().any(|file| medium.join(file).exists()), text!("server-already-holds-ca", medium, name));
     Ok(())
@@ -301,9 +269,7 @@ fn issue_certificates(
     medium: &Path,
     phrase: &RecoveryKey,
 ) -> anyhow::Result<CertificateAuthority> {
-    let files = || -> Vec<PathBuf> {
-        std::fs::read_dir(medium).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
-    };
+    let files = || Vec::from_iter(std::fs::read_dir(medium).into_iter().flatten().flatten().map(|entry| entry.path()));
     let before = files();
     let now = SystemTime::now();
     // The drive may have changed while this command waited for an answer, and a failure removes the listed files.
@@ -328,7 +294,7 @@ fn show_recovery_key(phrase: &RecoveryKey, console: Console) -> anyhow::Result<(
     console.print_line(text!("install-paper", phrase = phrase.to_text().as_str()));
     while std::io::stdin().is_terminal() && std::io::stdout().is_terminal() {
         let typed = zeroize::Zeroizing::new(rpassword::prompt_password(say!(console.lang, "change-type-paper-back"))?);
-        if crate::bootstrap::unseal::parse_recovery_key(&typed).is_ok_and(|typed| typed.to_text() == phrase.to_text()) {
+        if parse_recovery_key(&typed).is_ok_and(|typed| typed.to_text() == phrase.to_text()) {
             break;
         }
         console.print_line(text!("change-other-paper"));

@@ -8,8 +8,10 @@ use super::web_app::WebAppInstallation;
 use super::{defaults, locking, web_app};
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
+use crate::common::load_config;
+use crate::common::protect_memory;
 use crate::key_store::{KeyStore, KeyStoreContents, LockingStage, unlock_code};
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use plantao_client::country::Country;
 use plantao_messages::say;
 use plantao_net::config::NodePorts;
@@ -86,10 +88,7 @@ impl UnfinishedCommand {
     }
 
     fn text(&self) -> String {
-        match self {
-            Self::Setup { ca } => ca.display().to_string(),
-            Self::Join => String::new(),
-        }
+        if let Self::Setup { ca } = self { ca.display().to_string() } else { String::new() }
     }
 }
 
@@ -123,22 +122,13 @@ pub(crate) struct Installation<'a> {
 }
 
 impl InstallationArguments {
-    pub(super) fn has_host(&self) -> bool {
-        !self.host.is_empty()
-    }
-
-    pub(super) fn check_join_by_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
-        self.locking.check_join_by_token(config, config_file)
-    }
-
     /// Inspects the server, and writes nothing.
     pub(crate) fn inspect_server<'a>(
         &'a self,
         config: &'a ConfigArguments,
         console: Console,
-    ) -> anyhow::Result<Installation<'a>> {
-        plantao_node_store::crypto::process_protection::protect_process_memory()
-            .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    ) -> Result<Installation<'a>> {
+        protect_memory()?;
         let (file, data, service) = match self.trial.as_ref().map(path::absolute).transpose()? {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), ServiceUser::Trial),
             None => (path::absolute(&config.config)?, DATA_DIR.into(), ServiceUser::look_up_package_user("plantao")?),
@@ -152,17 +142,16 @@ impl InstallationArguments {
             None if has_medium => KEY_MEDIUM.into(),
             None => file.with_file_name("keys"),
         };
-        let hosts = Vec::new();
-        let written = InstallUndoPaths::new(&file);
         Ok(Installation {
             arguments: self,
             settings: &config.set,
             console,
+            written: InstallUndoPaths::new(&file),
             file,
             data,
             keys,
             service,
-            hosts,
+            hosts: Vec::new(),
             called_at: None,
             inherited_site: None,
             country: self.country.clone(),
@@ -170,7 +159,6 @@ impl InstallationArguments {
             holds_peer_port: false,
             should_lock: false,
             key_store,
-            written,
             lock: None,
         })
     }
@@ -182,7 +170,7 @@ impl Installation<'_> {
     }
 
     /// Removes the files of an installation that was killed, and fails if the server has any other node's files.
-    pub(super) fn clear_interrupted_install(&mut self) -> anyhow::Result<()> {
+    pub(super) fn clear_interrupted_install(&mut self) -> Result<()> {
         ensure!(!self.file.exists(), text!("server-server-node-already-exists-to-reuse", file = self.file.display()));
         // The cluster may have certified the keys of a request already. A locked server loses them with its power.
         let file = self.request_file();
@@ -203,7 +191,7 @@ impl Installation<'_> {
 
     /// Prepares for a connection from the inviting node, at the address that the operator put in the invitation. Returns the
     /// local listener for it.
-    pub(super) fn expect_incoming_connection(&mut self, called_at: &NodePorts) -> anyhow::Result<SocketAddr> {
+    pub(super) fn expect_incoming_connection(&mut self, called_at: &NodePorts) -> Result<SocketAddr> {
         let first = self.arguments.port;
         let host = called_at.host.parse()?;
         ensure!(called_at.first == first, text!("server-invitation-for-server-with-port", first = called_at.first));
@@ -218,7 +206,7 @@ impl Installation<'_> {
         SocketAddr::new(self.listen_ip(self.arguments.host.first()), self.arguments.port + 2)
     }
 
-    pub(super) fn ask_own_address(&mut self) -> anyhow::Result<NodePorts> {
+    pub(super) fn ask_own_address(&mut self) -> Result<NodePorts> {
         let own = if self.is_trial() { vec![Ipv4Addr::LOCALHOST] } else { defaults::own_ipv4_addresses() };
         let given = self.arguments.host.first().or(self.called_at.as_ref()).cloned();
         let default = own.first().map(ToString::to_string).or_else(|| Some(defaults::ipv6_address()?.to_string()));
@@ -243,11 +231,7 @@ impl Installation<'_> {
     }
 
     /// Decides whether to lock this server. `recovery_file` holds the recovery key, which decrypts the server's archive.
-    pub(super) fn decide_whether_to_lock(
-        &mut self,
-        role: ServerRole,
-        recovery_file: Option<&Path>,
-    ) -> anyhow::Result<()> {
+    pub(super) fn decide_whether_to_lock(&mut self, role: ServerRole, recovery_file: Option<&Path>) -> Result<()> {
         let InstallationArguments { locking, keys, .. } = self.arguments;
         ensure!(role == ServerRole::Unit || !locking.lock, locking::OFF_SITE);
         self.should_lock = role == ServerRole::Unit && keys.is_none() && locking.should_lock(self.is_trial())?;
@@ -257,18 +241,12 @@ impl Installation<'_> {
         self.keys = self.file.with_file_name("keys");
         let is_free = self.key_files(role).iter().all(|key| !is_on_disk(key));
         ensure!(is_free, text!("server-holds-keys-of-earlier-installation", keys = self.keys.display()));
-        let mut secrets = self
-            .arguments
-            .locking
-            .unlock_code_file
-            .as_deref()
-            .into_iter()
-            .chain(recovery_file)
-            .filter(|_| !self.is_trial());
+        let mut secrets =
+            locking.unlock_code_file.as_deref().into_iter().chain(recovery_file).filter(|_| !self.is_trial());
         secrets.try_for_each(|file| unlock_code::check_file_off_server(file, [&self.file, &self.data]))
     }
 
-    fn create_key_store(&mut self, name: &Slug) -> anyhow::Result<()> {
+    fn create_key_store(&mut self, name: &Slug) -> Result<()> {
         let file = self.arguments.locking.unlock_code_file.as_deref();
         unlock_code::check_code_destination(file)?;
         self.written.add_paths(file.filter(|file| *file != "-").map(Path::to_owned))?;
@@ -281,7 +259,7 @@ impl Installation<'_> {
     }
 
     /// Announces that the caller now fills the data directory.
-    pub(super) fn claim_data_dir(&mut self) -> anyhow::Result<()> {
+    pub(super) fn claim_data_dir(&mut self) -> Result<()> {
         let is_empty = directory_entries(&self.data).next().is_none();
         ensure!(is_empty, text!("server-not-empty-may-hold-patients-data", data = self.data.display()));
         self.written.add_paths([self.data.clone()])
@@ -293,7 +271,7 @@ impl Installation<'_> {
         name: &Slug,
         ports: &NodePorts,
         role: ServerRole,
-    ) -> anyhow::Result<Config> {
+    ) -> Result<Config> {
         self.take_install_lock()?;
         // Another installation may have finished while this one asked its questions.
         ensure!(!self.file.exists(), text!("server-server-node-already", file = self.file.display()));
@@ -308,7 +286,7 @@ impl Installation<'_> {
             self.written.add_paths([key.clone()])?;
             self.service.write_key(self.key_store.as_ref(), &key, &*Zeroizing::new(random::<32>(&SystemEntropy)))?;
         }
-        let config = ConfigArguments { config: self.draft_config_path(), set: Vec::new() }.load()?;
+        let config = load_config(&self.draft_config_path())?;
         if !config.doubts.is_empty() {
             return Err(LoadError::Faults { faults: config.doubts }.into());
         }
@@ -326,7 +304,7 @@ impl Installation<'_> {
     }
 
     /// Fails if the cluster would record a different country than the configuration has, as after `--set node.country`.
-    pub(super) fn check_country(&self, config: &Config) -> anyhow::Result<()> {
+    pub(super) fn check_country(&self, config: &Config) -> Result<()> {
         let configured = &config.node.country;
         let fits = self.country.as_ref().is_none_or(|country| country.as_str() == configured);
         ensure!(fits, text!("server-configuration-node-country", configured));
@@ -334,7 +312,7 @@ impl Installation<'_> {
     }
 
     /// Generates and writes the node's key and, for a unit, the web app's key and settings.
-    pub(super) fn generate_tls_keys(&mut self, config: &Config) -> anyhow::Result<[KeyWithCsr; 2]> {
+    pub(super) fn generate_tls_keys(&mut self, config: &Config) -> Result<[KeyWithCsr; 2]> {
         let [key, web_app_key] = [KeyWithCsr::new(None)?, KeyWithCsr::new(None)?];
         create_dir_durably(&self.file.with_file_name("tls"))?;
         self.written.add_paths([config.tls.key.clone()])?;
@@ -347,7 +325,7 @@ impl Installation<'_> {
         Ok([key, web_app_key])
     }
 
-    pub(super) fn write_root_certificates(&mut self, config: &Config, roots: &str) -> anyhow::Result<()> {
+    pub(super) fn write_root_certificates(&mut self, config: &Config, roots: &str) -> Result<()> {
         create_dir_durably(&self.file.with_file_name("tls"))?;
         // A server that belonged to another cluster may still have that cluster's revocation list.
         let list = config.tls.roots.with_file_name(REVOKED_FILE);
@@ -359,7 +337,7 @@ impl Installation<'_> {
     }
 
     /// Writes the certificates for the keys of [`Self::generate_tls_keys`], after [`Self::write_root_certificates`].
-    pub(super) fn write_certificates(&mut self, config: &Config, node: &str, web_app: &str) -> anyhow::Result<()> {
+    pub(super) fn write_certificates(&mut self, config: &Config, node: &str, web_app: &str) -> Result<()> {
         self.written.add_paths([config.tls.certificate.clone()])?;
         write_durably(&config.tls.certificate, node.as_bytes())?;
         match ServerRole::from_config(config) {
@@ -369,7 +347,7 @@ impl Installation<'_> {
     }
 
     /// Keeps a copy of the request, and with it all that was written so far, for a later command that has the answer.
-    pub(super) fn save_join_request(&mut self, text: &str) -> anyhow::Result<()> {
+    pub(super) fn save_join_request(&mut self, text: &str) -> Result<()> {
         self.written.add_paths([self.request_file()])?;
         write_durably(&self.request_file(), text.as_bytes())?;
         self.written.keep_paths_up_to(self.request_file());
@@ -377,12 +355,12 @@ impl Installation<'_> {
     }
 
     /// Returns to the state of [`Self::save_join_request`], and loads the draft of the configuration.
-    pub(super) fn resume_join_request(&mut self) -> anyhow::Result<Config> {
+    pub(super) fn resume_join_request(&mut self) -> Result<Config> {
         self.take_install_lock()?;
         self.written = InstallUndoPaths::load_from_earlier_install(&self.file);
         self.written.keep_paths_up_to(self.request_file());
         self.written.remove_listed_paths();
-        Ok(ConfigArguments { config: self.draft_config_path(), set: Vec::new() }.load()?)
+        Ok(load_config(&self.draft_config_path())?)
     }
 
     pub(super) fn request_file(&self) -> PathBuf {
@@ -390,7 +368,7 @@ impl Installation<'_> {
     }
 
     /// Hands the files to the service's user and puts the configuration in place. From here on nothing is undone.
-    pub(super) fn commit_config(&mut self, config: &Config, by: &UnfinishedCommand) -> anyhow::Result<()> {
+    pub(super) fn commit_config(&mut self, config: &Config, by: &UnfinishedCommand) -> Result<()> {
         // The command that takes an answer need not repeat `--keys`.
         let storage = config.slots.storage.secret_path().filter(|file| file.ends_with("storage.key"));
         self.keys = storage.and_then(|file| file.parent()).unwrap_or(&self.keys).to_owned();
@@ -420,17 +398,17 @@ impl Installation<'_> {
     }
 
     /// Loads the configuration that an unfinished installation has put in place.
-    pub(super) fn resume_unfinished_install(&mut self) -> anyhow::Result<Config> {
+    pub(super) fn resume_unfinished_install(&mut self) -> Result<Config> {
         self.take_install_lock()?;
         self.written.discard();
-        let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
+        let config = load_config(&self.file)?;
         let is_as_begun = self.key_store.is_some() || !self.arguments.locking.lock;
         ensure!(is_as_begun, Phrase("server-installation-began-without-lock"));
         self.console.print_line(text!("install-resuming", name = config.node.name));
         Ok(config)
     }
 
-    pub(super) async fn start_node(&self, config: &Config) -> anyhow::Result<()> {
+    pub(super) async fn start_node(&self, config: &Config) -> Result<()> {
         if let Some(key_store) = &self.key_store {
             locking::start_unlock_service(key_store, &self.file, self.console).await?;
             // The key store must be unlocked. A power cut since an unfinished installation would have locked it.
@@ -440,7 +418,7 @@ impl Installation<'_> {
     }
 
     /// Starts the web app, if this server has one, and ends the installation.
-    pub(super) async fn finish(&self, role: ServerRole) -> anyhow::Result<()> {
+    pub(super) async fn finish(&self, role: ServerRole) -> Result<()> {
         if role == ServerRole::Unit && self.web_app().settings_file().exists() {
             self.web_app().start().await?;
         }
@@ -451,7 +429,7 @@ impl Installation<'_> {
         WebAppInstallation { config_file: &self.file, is_trial: self.is_trial(), console: self.console }
     }
 
-    fn take_install_lock(&mut self) -> anyhow::Result<()> {
+    fn take_install_lock(&mut self) -> Result<()> {
         let directory = self.file.parent().unwrap_or(Path::new("/"));
         fs::create_dir_all(directory)?;
         let is_free = self.lock.insert(fs::File::open(directory)?).try_lock().is_ok();
@@ -484,7 +462,7 @@ impl Installation<'_> {
         }
     }
 
-    fn render_config(&self, name: &Slug, ports: &NodePorts, role: ServerRole) -> anyhow::Result<String> {
+    fn render_config(&self, name: &Slug, ports: &NodePorts, role: ServerRole) -> Result<String> {
         let ip = self.listen_ip(self.hosts.first());
         let listen = |offset: u16| toml::Value::from(SocketAddr::new(ip, ports.first + offset).to_string());
         let path = |path: &Path| toml::Value::from(path.display().to_string());
@@ -494,13 +472,11 @@ impl Installation<'_> {
             (true, ServerRole::Unit) => "ssd",
             (true, ServerRole::OffSite) => "hdd",
         };
+        let site = self.arguments.site.as_ref().or(self.inherited_site.as_ref()).unwrap_or(name);
         let mut values = vec![
             ("node.data_dir", path(&self.data)),
             ("node.name", name.as_str().into()),
-            (
-                "node.site",
-                self.arguments.site.as_ref().or(self.inherited_site.as_ref()).unwrap_or(name).as_str().into(),
-            ),
+            ("node.site", site.as_str().into()),
             ("node.country", self.country.clone().unwrap_or_default().as_str().into()),
             ("node.medium", medium.into()),
             ("node.peer_address", ports.peer().into()),
@@ -528,7 +504,7 @@ impl Installation<'_> {
     }
 
     /// Parses the values of `--set`. Of two values for one key, the later one counts.
-    pub(super) fn parse_set_flags(&self) -> anyhow::Result<Vec<(&str, toml::Value)>> {
+    pub(super) fn parse_set_flags(&self) -> Result<Vec<(&str, toml::Value)>> {
         let mut values: Vec<(&str, toml::Value)> = Vec::new();
         for setting in self.settings {
             let (key, value) = setting.split_once('=').context(Phrase("server-set-takes-key-value"))?;

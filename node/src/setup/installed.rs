@@ -2,9 +2,9 @@
 
 use super::installation::{Installation, ServerRole};
 use super::service::local_address;
-use crate::common::ConfigArguments;
 use crate::common::console::Console;
 use crate::common::console::json_header;
+use crate::common::load_config;
 use anyhow::{Context as _, ensure};
 use plantao_json::object;
 use plantao_net::config::NodePorts;
@@ -35,8 +35,7 @@ impl Installation<'_> {
         let config = self.installed_config()?;
         let name = &config.node.name;
         let identity = load_identity(&config)?;
-        let cluster = flag_difference("--network", &identity.cluster_name, wanted.cluster);
-        let mut differences = Vec::from_iter(cluster);
+        let mut differences = Vec::from_iter(flag_difference("--network", &identity.cluster_name, wanted.cluster));
         differences.extend(self.differing_flags(&self.file, &config, wanted)?);
         let certified = names_in_certificate(&fs::read(&config.tls.certificate)?);
         let lacking = self.arguments.host.iter().skip(1).filter(|host| !certified.contains(host));
@@ -45,12 +44,8 @@ impl Installation<'_> {
         ensure!(differences.is_empty(), text!("server-node-differs", differences, file = self.file.display()));
         TcpStream::connect(local_address(config.listen.admin))
             .with_context(|| text!("server-node-is-stopped", name))?;
-        self.console.print_line(text!(
-            "install-already",
-            name,
-            node = identity.node.get(),
-            cluster = identity.cluster_name
-        ));
+        let node = identity.node.get();
+        self.console.print_line(text!("install-already", name, node, cluster = identity.cluster_name));
         print_install_json(&identity, InstallOutcome::None, self.console);
         Ok(())
     }
@@ -71,7 +66,7 @@ impl Installation<'_> {
 
     /// Loads the configuration, and fails if the node's data is gone.
     pub(super) fn installed_config(&self) -> anyhow::Result<Config> {
-        let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
+        let config = load_config(&self.file)?;
         let (data, name) = (&config.node.data_dir, &config.node.name);
         ensure!(DataDir::new(data).identity_file().exists(), text!("server-node-lost-its-data", data, name));
         Ok(config)

@@ -1,13 +1,16 @@
 //! `plantaod join`: spends a token and makes the directory of a new node. With an invitation or files, the other modules of `setup` do the steps around it.
 
+use super::join_by_invitation::join_with_invitation;
 use super::join_steps::{create_data_dir, failure_reason};
 use super::{InstallOutcome, InstallationArguments, JoinRequestArguments};
+use crate::bootstrap::init::lock_new_data_dir;
 use crate::bootstrap::unseal::read_recovery_key;
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
 use crate::common::console::Output;
 use crate::setup;
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
+use plantao_formats::text_file::decode_unicode;
 use plantao_net::identity::Identity;
 use plantao_net::transport::{
     ChannelOptions, ClientTls, ConnectTarget, Credentials, CredentialsPaths, ExpectedServer, TlsVersions, channel,
@@ -66,16 +69,14 @@ pub struct JoinArguments {
 ///
 /// # Errors
 /// A check or a step fails. The token is spent as soon as the cluster has responded.
-pub async fn run(arguments: &JoinArguments, console: Console) -> anyhow::Result<()> {
+pub async fn run(arguments: &JoinArguments, console: Console) -> Result<()> {
     let console = console.with_output(arguments.output);
     let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
         let invitation = arguments.invitation.as_deref().map(str::parse).transpose()?;
         let installation = arguments.installation.inspect_server(&arguments.config, console)?;
         let recovery_file = arguments.recovery_file.as_deref();
         return match (invitation, &arguments.answer) {
-            (Some(invitation), _) => {
-                setup::join_with_invitation(&invitation, installation, recovery_file, console).await
-            }
+            (Some(invitation), _) => join_with_invitation(&mut None, &invitation, installation, recovery_file).await,
             (None, Some(answer)) => setup::apply_join_answer(answer, installation, recovery_file).await,
             (None, None) => setup::write_join_request(&arguments.requesting, installation).await,
         };
@@ -84,16 +85,14 @@ pub async fn run(arguments: &JoinArguments, console: Console) -> anyhow::Result<
     if !config.doubts.is_empty() {
         return Err(LoadError::Faults { faults: config.doubts }.into());
     }
-    arguments.installation.check_join_by_token(&config, &arguments.config.config)?;
+    arguments.installation.locking.check_join_by_token(&config, &arguments.config.config)?;
     address::check_peer_address(peer).context(Phrase("server-peer-not-address-of-member"))?;
     let paths = CredentialsPaths {
         certificate: arguments.certificate.clone().unwrap_or_else(|| config.tls.certificate.clone()),
         key: arguments.key.clone().unwrap_or_else(|| config.tls.key.clone()),
         roots: config.tls.roots.clone(),
     };
-    let text = plantao_formats::text_file::decode_unicode(&read_bounded(token_file, 4096)?)
-        .context(Phrase("server-token-not-text"))?
-        .to_string();
+    let text = decode_unicode(&read_bounded(token_file, 4096)?).context(Phrase("server-token-not-text"))?.to_string();
     let data_dir = DataDir::new(&config.node.data_dir);
     if data_dir.identity_file().exists() {
         let identity = NodeIdentity::load(&data_dir.identity_file())?;
@@ -130,28 +129,15 @@ fn spent_token_marker(data: &DataDir, token: &str) -> (PathBuf, String) {
 
 /// Asks a member whether it can connect back to this node. Other problems are left for the join itself to report.
 #[expect(clippy::print_stderr, reason = "a command's output")]
-async fn check_reachable_from_member(
-    config: &Config,
-    paths: &CredentialsPaths,
-    peer: &str,
-    token: &str,
-) -> anyhow::Result<()> {
+async fn check_reachable_from_member(config: &Config, paths: &CredentialsPaths, peer: &str, token: &str) -> Result<()> {
     let Ok(credentials) = Credentials::load(paths, std::time::SystemTime::now()) else { return Ok(()) };
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
     let at = &config.node.peer_address;
     // In Kubernetes, the join may run in a separate pod, to which the node's service does not route.
     let in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
     let target = ConnectTarget { address: peer.to_owned(), expected: ExpectedServer::AnyNode };
-    let (why, may_come) = match call_back::request_call_back(
-        config.listen.peer,
-        &config.node.peer_address,
-        &tls,
-        &target,
-        token,
-        &SystemEntropy,
-    )
-    .await
-    {
+    let result = call_back::request_call_back(config.listen.peer, at, &tls, &target, token, &SystemEntropy).await;
+    let (why, may_come) = match result {
         CallbackResult::Reached => return Ok(()),
         CallbackResult::Unknown { why } => {
             eprintln!("{}", text!("server-warning-member-at-did", peer, at, why));
@@ -160,15 +146,13 @@ async fn check_reachable_from_member(
         CallbackResult::UnresolvedName { why } => (why, in_pod || address::is_dotless_host(at)),
         CallbackResult::NotReached { why } => (why, in_pod),
     };
-    if may_come {
-        eprintln!("{}", text!("server-warning-member-at-not-reach", peer, at, why));
-        return Ok(());
-    }
-    bail!(text!("server-member-at-not-reach-node", peer, at, why, peer2 = config.listen.peer))
+    ensure!(may_come, text!("server-member-at-not-reach-node", peer, at, why, peer2 = config.listen.peer));
+    eprintln!("{}", text!("server-warning-member-at-not-reach", peer, at, why));
+    Ok(())
 }
 
 /// Finds the token in `text`, which may be the whole output of `plantao token create`.
-fn find_token(text: &str) -> anyhow::Result<&str> {
+fn find_token(text: &str) -> Result<&str> {
     let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
     words.find(|word| word.starts_with("plt-")).context(Phrase("server-file-no-token"))
 }
@@ -189,7 +173,7 @@ pub struct JoinInputs {
 ///
 /// # Errors
 /// As [`run`].
-pub async fn join_with_token(config: &Config, inputs: JoinInputs, platform: &Platform) -> anyhow::Result<JoinedNode> {
+pub async fn join_with_token(config: &Config, inputs: JoinInputs, platform: &Platform) -> Result<JoinedNode> {
     let JoinInputs { paths, peer, token: text, phrase } = inputs;
     let credentials = Credentials::load(&paths, system_time(platform.clock.now()))
         .context(Phrase("server-certificate-cannot-used"))?;
@@ -198,14 +182,10 @@ pub async fn join_with_token(config: &Config, inputs: JoinInputs, platform: &Pla
         other => bail!(text!("server-certificate-says-and-joining-needs-one", other, name = config.node.name)),
     }
     let token = find_token(&text)?;
-    let data_dir = DataDir::new(&config.node.data_dir);
-    data_dir.create().context(Phrase("server-data-directory-cannot-made"))?;
-    let _lock = data_dir.lock().context(Phrase("server-data-directory-in-use"))?;
-    ensure!(!data_dir.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    let (data_dir, _lock) = lock_new_data_dir(config)?;
     // Everything that can be refused is looked at before the token is spent.
-    read_key_slot_secret(config, &config.slots.storage)?;
-    if let Some(root) = &config.slots.root {
-        read_key_slot_secret(config, root)?;
+    for source in [&config.slots.storage].into_iter().chain(&config.slots.root) {
+        read_key_slot_secret(config, source)?;
     }
     passphrase_cost(config)?;
     ensure!(phrase.is_none() || config.slots.root.is_some(), Phrase("server-slots-root-not-configured"));
@@ -219,9 +199,7 @@ pub async fn join_with_token(config: &Config, inputs: JoinInputs, platform: &Pla
     let joined = match answer {
         Ok(Ok(response)) => response,
         Ok(Err(status)) => bail!(text!("server-cluster-refused", why = failure_reason(&status))),
-        Err(_) => {
-            bail!(text!("server-no-answer-from-within", peer, call_time_max = format!("{CALL_TIME_MAX:?}")))
-        }
+        Err(_) => bail!(text!("server-no-answer-from-within", peer, call_time_max = format!("{CALL_TIME_MAX:?}"))),
     };
     let (file, digest) = spent_token_marker(&data_dir, token);
     write_durably(&file, digest.as_bytes())?;

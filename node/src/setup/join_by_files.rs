@@ -65,11 +65,9 @@ pub(crate) async fn write_join_request(
         return installation.check_installed_as_requested(&wanted);
     }
     if installation.unfinished.is_some() {
-        let differences = installed::format_differences(&installation.differing_flags(
-            &installation.file,
-            &installation.installed_config()?,
-            &wanted,
-        )?);
+        let differences =
+            installation.differing_flags(&installation.file, &installation.installed_config()?, &wanted)?;
+        let differences = installed::format_differences(&differences);
         ensure!(differences.is_empty(), text!("server-node-differs", differences, file = installation.file.display()));
         return join_steps::resume_join(&mut installation, Some(name), &mut None).await;
     }
@@ -127,10 +125,10 @@ fn refuse_changed_flags(
     wanted: &RequestedSettings<'_>,
 ) -> anyhow::Result<()> {
     let differences = installation.differing_flags(&installation.draft_config_path(), config, wanted)?;
-    let file = installation.request_file();
+    let text = installed::format_differences(&differences);
     ensure!(
         differences.is_empty(),
-        text!("server-request-differs", differences = installed::format_differences(&differences), file)
+        text!("server-request-differs", differences = text, file = installation.request_file())
     );
     Ok(())
 }
@@ -166,11 +164,9 @@ pub(crate) async fn apply_join_answer(
     let (config, request) = earlier_request(&mut installation)?;
     refuse_changed_flags(&installation, &config, &RequestedSettings::default())?;
     check_join_answer(&answer, &request, &config)?;
-    let why = Phrase("server-no-unit-left-to-hand").local();
+    let why = Phrase("server-no-unit-left-to-hand");
     // The answer's flag has no signature, and the recovery key must never be typed on the off-site server.
-    let phrase = (answer.needs_paper && request.keyed)
-        .then(|| obtain_recovery_key(recovery_file, why, installation.console))
-        .transpose()?;
+    let phrase = (answer.needs_paper && request.keyed).then(|| obtain_recovery_key(recovery_file, why)).transpose()?;
     installation.write_origin(&join_steps::join_confirmation_code(&request))?;
     let joined = join_steps::install_join_answer(&mut installation, &config, answer, phrase)?;
     join_steps::start_joined_node(&installation, &config, joined).await
@@ -180,10 +176,8 @@ pub(crate) async fn apply_join_answer(
 fn check_join_answer(answer: &ApplyResponse, request: &ApplyRequest, config: &Config) -> anyhow::Result<()> {
     let key = Zeroizing::new(fs::read(&config.tls.key)?);
     let now = SystemTime::now();
-    ensure!(
-        certificate_matches_csr(answer.certificate_pem.as_bytes(), &request.request_pem),
-        Phrase("server-answer-for-another-server")
-    );
+    let is_for_own_key = certificate_matches_csr(answer.certificate_pem.as_bytes(), &request.request_pem);
+    ensure!(is_for_own_key, Phrase("server-answer-for-another-server"));
     join_steps::refuse_slow_clock(unix_seconds(now), answer.now_ms)?;
     let identity = |pem: &str| match Credentials::from_pem(pem.as_bytes(), &key, request.roots_pem.as_bytes(), now) {
         Ok(credentials) => Ok(credentials.leaf().identity.clone()),

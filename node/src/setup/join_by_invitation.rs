@@ -5,7 +5,6 @@ use super::installed::RequestedSettings;
 use super::join_steps::failure_reason;
 use super::{join_steps, reverse_connection};
 use crate::bootstrap::unseal::obtain_recovery_key;
-use crate::common::console::Console;
 use anyhow::{Context as _, anyhow, bail};
 use plantao_net::config::NodePorts;
 use plantao_net::pki::NodeInvitation;
@@ -23,30 +22,23 @@ use std::time::{Duration, SystemTime};
 use tokio::time::{Instant, sleep};
 use tonic::transport::Channel;
 
+type JoinClient = JoinServiceClient<Channel>;
+
 const ASK_EVERY: Duration = Duration::from_millis(300);
 /// The internet link may be down for this long while the server waits for the operator.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Within this time a membership change reaches all units, and the operator's command learns that its certificate has arrived.
 const SPREAD_TIME: Duration = Duration::from_secs(4);
 
-pub(crate) async fn join_with_invitation(
-    invitation: &NodeInvitation,
-    installation: Installation<'_>,
-    recovery_file: Option<&Path>,
-    console: Console,
-) -> anyhow::Result<()> {
-    join_through_relay(&mut None, invitation, installation, recovery_file, console).await
-}
-
 /// Joins the cluster. A server that replaces a lost relay reaches the inviting node through `temporary_relay`, which
 /// stops when the node needs the port.
-pub(super) async fn join_through_relay(
+pub(super) async fn join_with_invitation(
     temporary_relay: &mut Option<TemporaryRelay>,
     invitation: &NodeInvitation,
     mut installation: Installation<'_>,
     recovery_file: Option<&Path>,
-    console: Console,
 ) -> anyhow::Result<()> {
+    let console = installation.console;
     installation.holds_peer_port = temporary_relay.is_some();
     if installation.unfinished.is_some() {
         return join_steps::resume_join(&mut installation, Some(&invitation.name), temporary_relay).await;
@@ -58,7 +50,7 @@ pub(super) async fn join_through_relay(
     installation.clear_interrupted_install()?;
     let tls = match temporary_relay {
         Some(temporary_relay) => client_tls_through_relay(temporary_relay, invitation).await?,
-        None => client_tls_for(invitation, &mut installation, console)?,
+        None => client_tls_for(invitation, &mut installation)?,
     };
     let target = invitation.connect_target();
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
@@ -68,23 +60,14 @@ pub(super) async fn join_through_relay(
     let purpose = if offer.keyed { ServerRole::Unit } else { ServerRole::OffSite };
     installation.inherited_site = offer.site.parse().ok();
     let ports = installation.ask_own_address()?;
-    let why = Phrase("server-no-unit-left-to-hand").local();
-    let phrase = offer.needs_paper.then(|| obtain_recovery_key(recovery_file, why, console)).transpose()?;
+    let why = Phrase("server-no-unit-left-to-hand");
+    let phrase = offer.needs_paper.then(|| obtain_recovery_key(recovery_file, why)).transpose()?;
     installation.decide_whether_to_lock(purpose, recovery_file)?;
     let config = installation.write_keys_and_draft_config(&invitation.name, &ports, purpose)?;
+    let at = &config.node.peer_address;
     let reachability = match invitation.waits_for_inviter || temporary_relay.is_some() {
         true => CallbackResult::Reached,
-        false => {
-            call_back::request_call_back(
-                config.listen.peer,
-                &config.node.peer_address,
-                &tls,
-                &target,
-                "",
-                &SystemEntropy,
-            )
-            .await
-        }
+        false => call_back::request_call_back(config.listen.peer, at, &tls, &target, "", &SystemEntropy).await,
     };
     match reachability {
         CallbackResult::Reached | CallbackResult::Unknown { .. } => {}
@@ -114,28 +97,19 @@ pub(super) async fn join_through_relay(
 }
 
 /// Returns the server's TLS client, set up for the direction in which it connects with the inviting node.
-fn client_tls_for(
-    invitation: &NodeInvitation,
-    installation: &mut Installation<'_>,
-    console: Console,
-) -> anyhow::Result<ClientTls> {
+fn client_tls_for(invitation: &NodeInvitation, installation: &mut Installation<'_>) -> anyhow::Result<ClientTls> {
     if !invitation.waits_for_inviter {
         return Ok(invitation.client_tls()?);
     }
-    let listener = installation.expect_incoming_connection(
-        &NodePorts::from_peer_address(&invitation.address).context(Phrase("server-invitation-no-port"))?,
-    )?;
-    console.print_line(text!("install-waiting-for-call", address = invitation.address));
+    let called_at = NodePorts::from_peer_address(&invitation.address).context(Phrase("server-invitation-no-port"))?;
+    let listener = installation.expect_incoming_connection(&called_at)?;
+    installation.console.print_line(text!("install-waiting-for-call", address = invitation.address));
     Ok(invitation.client_tls()?.with_network(reverse_connection::accepting_dialer(listener)))
 }
 
-async fn client_tls_through_relay(
-    temporary_relay: &TemporaryRelay,
-    invitation: &NodeInvitation,
-) -> anyhow::Result<ClientTls> {
+async fn client_tls_through_relay(relay: &TemporaryRelay, invitation: &NodeInvitation) -> anyhow::Result<ClientTls> {
     let tls = invitation.client_tls()?;
-    let expected = invitation.connect_target().expected;
-    let way = temporary_relay.tunnel_network_to_unit(&tls, expected).await;
+    let way = relay.tunnel_network_to_unit(&tls, invitation.connect_target().expected).await;
     Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
 }
 
@@ -150,10 +124,7 @@ async fn wait_until_member(temporary_relay: &TemporaryRelay, node: u64) {
 }
 
 /// Asks the inviting node what the invitation offers this server.
-async fn fetch_invitation_offer(
-    client: &mut JoinServiceClient<Channel>,
-    invitation: &NodeInvitation,
-) -> anyhow::Result<ApplyResponse> {
+async fn fetch_invitation_offer(client: &mut JoinClient, invitation: &NodeInvitation) -> anyhow::Result<ApplyResponse> {
     let started_at = Instant::now();
     let NodeInvitation { address, .. } = invitation;
     loop {
@@ -172,10 +143,7 @@ async fn fetch_invitation_offer(
 }
 
 /// Waits for the operator's confirmation, at most until the operator's command closes the invitation after an hour.
-async fn wait_for_operator(
-    client: &mut JoinServiceClient<Channel>,
-    application: &ApplyRequest,
-) -> anyhow::Result<ApplyResponse> {
+async fn wait_for_operator(client: &mut JoinClient, application: &ApplyRequest) -> anyhow::Result<ApplyResponse> {
     let mut heard = Instant::now();
     loop {
         match client.apply(application.clone()).await {

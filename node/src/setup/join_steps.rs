@@ -23,7 +23,7 @@ use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::wal::watermark::Watermark;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinResponse};
 use plantao_proto::refusal::{TEXT_KEY, metadata_text, received_text};
-use plantao_text::{Phrase, Text, text};
+use plantao_text::{Phrase, Text, error_text, text};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -136,15 +136,10 @@ pub(super) async fn stop_temporary_relay(temporary_relay: TemporaryRelay, config
 /// Checks the clock before joining. With a wrong clock, the node would reject its own certificate after the cluster had given it
 /// an id.
 pub(super) fn check_clock_skew(own_seconds: i64, cluster_ms: i64) -> anyhow::Result<()> {
+    let is_close = cluster_ms == 0 || own_seconds.abs_diff(cluster_ms / 1_000) <= CLOCKS_APART_SECONDS_MAX;
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_default();
-    ensure!(
-        cluster_ms == 0 || own_seconds.abs_diff(cluster_ms / 1_000) <= CLOCKS_APART_SECONDS_MAX,
-        text!(
-            "server-clock-of-server-says-own-seconds",
-            own_seconds = moment(own_seconds),
-            cluster = moment(cluster_ms / 1_000)
-        )
-    );
+    let [own_seconds, cluster] = [own_seconds, cluster_ms / 1_000].map(moment);
+    ensure!(is_close, text!("server-clock-of-server-says-own-seconds", own_seconds, cluster));
     Ok(())
 }
 
@@ -163,10 +158,7 @@ pub struct JoinedNode {
 /// Returns why a call failed: the innermost transport error, or else the member's response.
 pub(super) fn failure_reason(status: &tonic::Status) -> Text {
     let cause = std::iter::successors(std::error::Error::source(status), |&error| error.source()).last();
-    cause.map_or_else(
-        || received_text(metadata_text(status, TEXT_KEY).as_ref(), status.message()),
-        plantao_text::error_text,
-    )
+    cause.map_or_else(|| received_text(metadata_text(status, TEXT_KEY).as_ref(), status.message()), error_text)
 }
 
 /// Writes the files of a node that has received its id. The identity file is written last.

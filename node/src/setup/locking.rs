@@ -4,7 +4,7 @@ use super::service::{ServiceUser, StartingProgram, is_under_systemd};
 use crate::common::console::Console;
 use crate::key_store::{KeyStore, refuse_unencrypted_swap, unlock_code};
 use crate::unlock::unlock_client;
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use plantao_messages::lock::LockReason;
 use plantao_messages::{Lang, say};
 use plantao_net::system::key_store::KeyFolder;
@@ -38,7 +38,7 @@ impl LockArguments {
     }
 
     /// Decides whether to lock a unit. Fails early if locking would fail later, and writes nothing.
-    pub(super) fn should_lock(&self, is_trial: bool) -> anyhow::Result<bool> {
+    pub(super) fn should_lock(&self, is_trial: bool) -> Result<bool> {
         if self.no_lock || is_trial && !self.lock && self.unlock_code_file.is_none() {
             return Ok(false);
         }
@@ -50,13 +50,9 @@ impl LockArguments {
 
     /// Refuses a unit whose root key a thief would get. A join by token uses keys that the operator has put in place, so it
     /// cannot lock the server.
-    pub(super) fn check_join_by_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
-        let root = config
-            .slots
-            .root
-            .as_ref()
-            .and_then(SlotSource::secret_path)
-            .filter(|_| !config.listen.peer.ip().is_loopback());
+    pub(super) fn check_join_by_token(&self, config: &Config, config_file: &Path) -> Result<()> {
+        let root = config.slots.root.as_ref().and_then(SlotSource::secret_path);
+        let root = root.filter(|_| !config.listen.peer.ip().is_loopback());
         let is_safe = |key: &PathBuf| {
             KeyFolder::of_key_file(key).is_some() || is_on_key_drive(key, [config_file, &config.node.data_dir])
         };
@@ -74,22 +70,15 @@ pub(crate) fn is_on_key_drive(file: &Path, own: [&Path; 2]) -> bool {
 }
 
 /// Starts `plantaod unlock`, unless it is already running.
-pub(crate) async fn start_unlock_service(
-    key_store: &KeyStore,
-    config_file: &Path,
-    console: Console,
-) -> anyhow::Result<()> {
+pub(crate) async fn start_unlock_service(key_store: &KeyStore, config_file: &Path, console: Console) -> Result<()> {
     if key_store.folder.lock_reason().is_ok() {
         return Ok(());
     }
     let mut started = if is_under_systemd(config_file) {
         StartingProgram::start_systemd_unit("plantao-unlock")?
     } else {
-        let log = if key_store.is_trial() {
-            config_file.with_file_name("unlock.log")
-        } else {
-            "/var/log/plantao-unlock.log".into()
-        };
+        let trial_log = key_store.is_trial().then(|| config_file.with_file_name("unlock.log"));
+        let log = trial_log.unwrap_or_else(|| "/var/log/plantao-unlock.log".into());
         let process = ServiceUser::Trial
             .spawn(Command::new(std::env::current_exe()?).args(["unlock", "--config"]).arg(config_file), &log)?;
         console.print_line(text!("lock-service-process", process = process.id(), log = log.display()));
@@ -100,11 +89,7 @@ pub(crate) async fn start_unlock_service(
 }
 
 /// Tries the unlock servers as a locked server would, and reports what can unlock this server.
-pub(crate) async fn report_unlock_servers(
-    key_store: &KeyStore,
-    config: &Config,
-    console: Console,
-) -> anyhow::Result<()> {
+pub(crate) async fn report_unlock_servers(key_store: &KeyStore, config: &Config, console: Console) -> Result<()> {
     console.print_line(try_unlock_servers(key_store, config, console.lang).await?);
     if key_store.unlocked()?.contents.may_hold_old_keys {
         console.print_line(text!("lock-old-keys"));
@@ -112,7 +97,7 @@ pub(crate) async fn report_unlock_servers(
     Ok(())
 }
 
-async fn try_unlock_servers(key_store: &KeyStore, config: &Config, lang: Lang) -> anyhow::Result<String> {
+async fn try_unlock_servers(key_store: &KeyStore, config: &Config, lang: Lang) -> Result<String> {
     let started_at = Instant::now();
     let client = unlock_client(config, &key_store.read_encrypted()?.seed)?;
     while started_at.elapsed() < UNLOCK_SERVER_TIME_MAX {

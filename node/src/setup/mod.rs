@@ -25,12 +25,10 @@ mod undo;
 pub mod web_app;
 
 pub(super) use change_address::{ChangeAddressArguments, move_to_address};
-pub(super) use defaults::removable_medium;
-pub(super) use first_server::{SetupArguments, setup};
+pub(super) use first_server::{SetupArguments, ask_for_ca_drive, setup};
 pub(super) use installation::InstallationArguments;
 pub(super) use installed::{InstallOutcome, print_install_json};
 pub(super) use join_by_files::{JoinRequestArguments, apply_join_answer, write_join_request};
-pub(super) use join_by_invitation::join_with_invitation;
 pub(super) use service::{ServiceUser, local_address};
 pub(super) use temporary_relay::{RelayArguments, run_temporary_relay};
 pub(super) use web_app::WebAppInstallation;

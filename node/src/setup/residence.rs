@@ -1,7 +1,6 @@
 //! Asks for the country of the first server. `plantao member add` asks for the country of each further server.
 
 use super::installation::Installation;
-use crate::common::console::Console;
 use anyhow::bail;
 use plantao_client::country::{Country, LegalBasis};
 use plantao_client::{Cluster, Error};
@@ -26,20 +25,20 @@ impl DataResidence {
         installation: &mut Installation<'_>,
         default: Country,
         basis: Option<LegalBasis>,
-        console: Console,
     ) -> anyhow::Result<Option<Self>> {
+        let console = installation.console;
         let is_terminal = std::io::stdin().is_terminal();
-        let lang = console.lang;
         if installation.country.is_none() && !is_terminal {
             return Ok(None);
         }
-        let question = say!(lang, "privacy-ask-own-country");
+        let question = say!(console.lang, "privacy-ask-own-country");
         let country: Country =
             console.flag_or_prompt("--country", installation.country.clone(), &question, Some(default.to_string()))?;
         let basis = match (country.is_abroad(), basis) {
             (false, Some(_)) => bail!(Phrase("server-basis-data-in-brazil-needs")),
             (true, None) if is_terminal => {
-                Some(console.flag_or_prompt("--basis", None, &say!(lang, "privacy-ask-basis", country), None)?)
+                let question = say!(console.lang, "privacy-ask-basis", country);
+                Some(console.flag_or_prompt("--basis", None, &question, None)?)
             }
             (true, None) => bail!(Phrase("server-server-outside-brazil-needs-legal")),
             (_, basis) => basis,

@@ -3,6 +3,7 @@
 use crate::common::console::Console;
 use crate::key_store::{FileOwnership, KeyStore};
 use anyhow::{Context as _, bail, ensure};
+use plantao_net::transport::CredentialsPaths;
 use plantao_node_app::config::Config;
 use plantao_node_store::storage::directory_lock::{DirectoryLock, LockError};
 use plantao_node_store::storage::fs::{DataDir, write_durably};
@@ -237,4 +238,11 @@ pub(crate) fn local_address(listener: SocketAddr) -> SocketAddr {
 
 pub(super) fn is_under_systemd(config_file: &Path) -> bool {
     config_file == Path::new(UNIT_CONFIG) && Path::new("/run/systemd/system").exists()
+}
+
+/// Returns the paths of a certificate, and of the key and the roots that lie beside it.
+pub(super) fn credentials_beside(certificate: PathBuf) -> CredentialsPaths {
+    let key = certificate.with_extension("key");
+    let roots = certificate.with_file_name("ca.crt");
+    CredentialsPaths { certificate, key, roots }
 }

@@ -6,12 +6,13 @@
 //! ```
 
 use super::installation::InstallationArguments;
-use super::join_by_invitation;
+use super::join_by_invitation::join_with_invitation;
+use super::service::credentials_beside;
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
 use anyhow::{Context as _, ensure};
 use plantao_net::pki::NodeInvitation;
-use plantao_net::transport::{CredentialsPaths, TlsVersions};
+use plantao_net::transport::TlsVersions;
 use plantao_node_base::clock::{SharedClock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_raft::peer::TemporaryRelay;
@@ -19,10 +20,10 @@ use plantao_node_raft::transport::TlsReloader;
 use plantao_text::{Phrase, text};
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, Read as _};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::mpsc;
+use tokio::sync::mpsc::{self, Receiver};
 use tokio::time::{Instant, sleep};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -41,12 +42,12 @@ pub(crate) struct RelayArguments {
 }
 
 pub(crate) async fn run_temporary_relay(arguments: &RelayArguments, console: Console) -> anyhow::Result<()> {
-    ensure!(arguments.installation.has_host(), Phrase("server-add-host-with-name-units"));
+    ensure!(!arguments.installation.host.is_empty(), Phrase("server-add-host-with-name-units"));
     let inspect = || arguments.installation.inspect_server(&arguments.config, console);
     let address = inspect()
         .and_then(|mut installation| installation.clear_interrupted_install().map(|()| installation.peer_listener()))?;
     let clock: SharedClock = Arc::new(SystemClock);
-    let tls = TlsReloader::start(credentials_paths(&arguments.certificate), TlsVersions::Only13, clock.clone())
+    let tls = TlsReloader::start(credentials_beside(arguments.certificate.clone()), TlsVersions::Only13, clock.clone())
         .context(Phrase("server-certificates-cannot-used"))?;
     ensure!(tls.identity().node_id().is_some(), Phrase("server-certificate-no-node-number"));
     let mut temporary_relay =
@@ -58,8 +59,7 @@ pub(crate) async fn run_temporary_relay(arguments: &RelayArguments, console: Con
             invitation = wait_for_invitation(relaying, &mut lines, console) => invitation,
             _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
         };
-        match join_by_invitation::join_through_relay(&mut temporary_relay, &invitation, inspect()?, None, console).await
-        {
+        match join_with_invitation(&mut temporary_relay, &invitation, inspect()?, None).await {
             // Keep relaying after a failed join, because the next attempt needs the units' majority.
             Err(error) if temporary_relay.is_some() => {
                 console.print_line(text!("relay-not-joined", why = format!("{error:#}")))
@@ -70,31 +70,19 @@ pub(crate) async fn run_temporary_relay(arguments: &RelayArguments, console: Con
     Ok(())
 }
 
-fn credentials_paths(certificate: &Path) -> CredentialsPaths {
-    CredentialsPaths {
-        certificate: certificate.to_owned(),
-        key: certificate.with_extension("key"),
-        roots: certificate.with_file_name("ca.crt"),
-    }
-}
-
 /// Waits for a pasted invitation, and meanwhile reports which nodes are relayed. Without input, it relays until it is stopped.
-async fn wait_for_invitation(
-    temporary_relay: &TemporaryRelay,
-    lines: &mut mpsc::Receiver<String>,
-    console: Console,
-) -> NodeInvitation {
+async fn wait_for_invitation(relay: &TemporaryRelay, lines: &mut Receiver<String>, console: Console) -> NodeInvitation {
     let mut reported = BTreeSet::new();
     let mut reminded = Instant::now();
     loop {
         sleep(POLL_INTERVAL).await;
-        let relayed = temporary_relay.relayed_nodes();
+        let relayed = relay.relayed_nodes();
         if relayed.is_empty() && (!reported.is_empty() || reminded.elapsed() >= REMIND_EVERY) {
-            console.print_line(text!("relay-nobody-calls", number = temporary_relay.node()));
+            console.print_line(text!("relay-nobody-calls", number = relay.node()));
             reminded = Instant::now();
         } else if relayed != reported {
             let numbers = Vec::from_iter(relayed.iter().map(u64::to_string)).join(", ");
-            console.print_line(text!("relay-relayed", nodes = numbers, number = temporary_relay.node()));
+            console.print_line(text!("relay-relayed", nodes = numbers, number = relay.node()));
         }
         reported = relayed;
         let Ok(line) = lines.try_recv() else { continue };
@@ -108,7 +96,7 @@ async fn wait_for_invitation(
 }
 
 /// Reads standard input on a plain thread, because the runtime's shutdown would wait for a blocked read of the terminal.
-fn spawn_stdin_reader() -> mpsc::Receiver<String> {
+fn spawn_stdin_reader() -> Receiver<String> {
     let (typed, lines) = mpsc::channel(1);
     std::thread::spawn(move || {
         loop {

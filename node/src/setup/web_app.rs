@@ -103,12 +103,9 @@ impl WebAppInstallation<'_> {
 
     /// Returns the credentials with which the web app calls the cluster, if this server has a web app.
     pub(crate) fn credentials(&self) -> Option<CredentialsPaths> {
-        let certificate = self
-            .path_setting("PLANTAO_WEB_IDENTITY")
-            .or(self.directory().map(|directory| directory.join("web.crt")))?;
-        let key = certificate.with_extension("key");
-        let roots = certificate.with_file_name("ca.crt");
-        certificate.exists().then_some(CredentialsPaths { certificate, key, roots })
+        let default = self.directory().map(|directory| directory.join("web.crt"));
+        let certificate = self.path_setting("PLANTAO_WEB_IDENTITY").or(default);
+        certificate.filter(|file| file.exists()).map(service::credentials_beside)
     }
 
     /// Returns the files and folders that the web app needs to show the form for the unlock code.
@@ -138,15 +135,12 @@ impl WebAppInstallation<'_> {
 
     /// Returns the web app's user, directory and log file.
     fn service_user_and_paths(&self) -> anyhow::Result<(ServiceUser, PathBuf, PathBuf)> {
-        Ok(if self.is_trial {
-            (ServiceUser::Trial, self.config_file.with_file_name("web"), self.config_file.with_file_name("web.log"))
-        } else {
-            (
-                ServiceUser::look_up_package_user("plantao-web")?,
-                "/var/lib/plantao-web".into(),
-                "/var/log/plantao-web.log".into(),
-            )
-        })
+        if self.is_trial {
+            let beside = |name| self.config_file.with_file_name(name);
+            return Ok((ServiceUser::Trial, beside("web"), beside("web.log")));
+        }
+        let user = ServiceUser::look_up_package_user("plantao-web")?;
+        Ok((user, "/var/lib/plantao-web".into(), "/var/log/plantao-web.log".into()))
     }
 }
 

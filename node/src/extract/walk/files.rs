@@ -25,7 +25,7 @@ impl Extractor<'_> {
         let by_content = content_digest(owner, &about.sha256);
         if row.withdrawal.is_some() {
             let imported_digests = about.sha256[..].try_into().into_iter().chain([by_content]);
-            self.write_withdrawn_file(ImportSubject::File(file), &Vec::from_iter(imported_digests))?;
+            self.write_withdrawal(ImportSubject::File(file), &Vec::from_iter(imported_digests))?;
         }
         let media_type = content_type(row.media_type).as_str();
         let (folder, ending) = match plantao_client::images::from_mime_type(media_type) {
@@ -51,18 +51,14 @@ impl Extractor<'_> {
             self.write_import_state(&ExtractedStateLine::FileByContent { id: file.to_string() })?;
         }
         if row.withdrawal.is_none() && about.document.is_some() {
-            self.write_import_state(&ExtractedStateLine::FileResource {
-                id: file.to_string(),
-                document: String::from_utf8_lossy(about.document()).into_owned(),
-            })?;
+            let document = String::from_utf8_lossy(about.document()).into_owned();
+            self.write_import_state(&ExtractedStateLine::FileResource { id: file.to_string(), document })?;
         }
         if let Some(patient) = row.patient.filter(|_| about.document.is_some() || newer.is_some()) {
             let folder = if row.withdrawal.is_some() { folder } else { "records" };
             let resource = convert::file_to_fhir(file, row, &about, newer, &path).to_string();
-            self.write_current_version(
-                &DocumentVersion { folder, id, patient, kind: "DocumentReference", version: 1 },
-                resource.as_bytes(),
-            )?;
+            let document = DocumentVersion { folder, id, patient, kind: "DocumentReference", version: 1 };
+            self.write_current_version(&document, resource.as_bytes())?;
         }
 
         let patient = row.patient.map(|patient| patient.to_string()).unwrap_or_default();
@@ -73,26 +69,20 @@ impl Extractor<'_> {
         let sha256 = HEXLOWER.encode(&about.sha256);
         let date = convert::format_time(row.taken_at);
         let (kind, name, remarks) = (&row.kind, &about.name, &about.remarks);
-        match (&row.withdrawal, row.category()) {
-            (Some(withdrawal), _) => {
-                let reason = self.plain.withdrawal_reason(file, row)?;
-                let at = convert::format_time(withdrawal.at);
-                let reason = String::from_utf8_lossy(&reason);
-                let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
-                self.out.append_csv_row(WITHDRAWN_TABLE, &cells)?;
-            }
-            (None, FileCategory::Images) => {
-                let cells =
-                    [path.as_str(), &patient, kind, media_type, &bytes, &sha256, &date, &id, &consent, name, remarks];
-                self.out.append_csv_row(IMAGES_TABLE, &cells)?;
-            }
-            (None, FileCategory::Documents | FileCategory::UnitDocuments) => {
-                let cells =
-                    [path.as_str(), &patient, &unit, kind, &bytes, &sha256, &date, &id, &consent, name, remarks];
-                self.out.append_csv_row(DOCUMENTS_TABLE, &cells)?;
-            }
+        if let Some(withdrawal) = &row.withdrawal {
+            let reason = self.plain.withdrawal_reason(file, row)?;
+            let at = convert::format_time(withdrawal.at);
+            let reason = String::from_utf8_lossy(&reason);
+            let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
+            return Ok(self.out.append_csv_row(WITHDRAWN_TABLE, &cells)?);
         }
-        Ok(())
+        // The two tables differ only in the third and the fourth column.
+        let (table, third, fourth) = match row.category() {
+            FileCategory::Images => (IMAGES_TABLE, kind, media_type),
+            FileCategory::Documents | FileCategory::UnitDocuments => (DOCUMENTS_TABLE, &unit, kind.as_str()),
+        };
+        let cells = [path.as_str(), &patient, third, fourth, &bytes, &sha256, &date, &id, &consent, name, remarks];
+        Ok(self.out.append_csv_row(table, &cells)?)
     }
 
     /// Copies the image's bytes to `path`. If the source lacks a chunk, leaves no file and returns `false`.

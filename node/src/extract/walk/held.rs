@@ -21,20 +21,16 @@ impl Extractor<'_> {
             for (item, row) in page.iter().filter(|(_, row)| !row.is_dismissed) {
                 self.write_held_item(patient, *item, row)?;
             }
-            after = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(item, _)| *item);
-            if after.is_none() {
-                return Ok(());
-            }
+            let Some((last, _)) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { return Ok(()) };
+            after = Some(*last);
         }
     }
 
     fn write_held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldItemRow) -> Result<()> {
         let source = rows::import(self.plain.view(), row.import)?.map(|import| import.source).unwrap_or_default();
-        let mut line = object! {
-            patient: String = patient.to_string(),
-            source: &str = &source,
-            reason: &str = held_reason_name(row.reason),
-        };
+        let reason = held_reason_name(row.reason).to_owned();
+        let mut line =
+            object! { patient: String = patient.to_string(), source: &str = &source, reason: &str = &reason };
         let mut carried = None;
         if let Some(record) = &row.record {
             let document =
@@ -52,14 +48,9 @@ impl Extractor<'_> {
             carried = Some(ExtractedHeldRecord { kind, authored_ms, base64: BASE64.encode(&document) });
         }
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
-        let reason = held_reason_name(row.reason).to_owned();
-        self.write_import_state(&ExtractedStateLine::Held {
-            id: item.to_string(),
-            patient: patient.to_string(),
-            unit,
-            reason,
-            record: carried,
-        })?;
+        let id = item.to_string();
+        let patient = patient.to_string();
+        self.write_import_state(&ExtractedStateLine::Held { id, patient, unit, reason, record: carried })?;
         self.totals.held_items += 1;
         Ok(self.out.append_line("held.ndjson", line)?)
     }

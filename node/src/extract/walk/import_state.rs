@@ -43,25 +43,24 @@ impl PatientNumberPatterns {
     }
 
     fn candidate_labels(&self) -> impl Iterator<Item = String> {
-        let of_form = |((start, width), highest): (&(String, usize), &u64)| {
-            let start = start.clone();
-            let width = *width;
+        let labels = self.highest.iter().flat_map(|((start, width), highest)| {
             (0..=highest + NUMBERS_BEYOND).map(move |number| format!("{start}{number:0width$}"))
-        };
-        self.highest.iter().flat_map(of_form).take(NUMBERS_MAX as usize)
+        });
+        labels.take(NUMBERS_MAX as usize)
     }
 }
 
-/// Returns the subject's kind, spelled as in `ItemKind`.
-pub(super) const fn item_kind_name(subject: ImportSubject) -> &'static str {
-    match subject {
+/// Returns the subject's kind, spelled as in `ItemKind`, and its id.
+pub(super) fn kind_and_id(subject: ImportSubject) -> (String, String) {
+    let kind = match subject {
         ImportSubject::Patient(_) | ImportSubject::Merge(_) => "patient",
         ImportSubject::Booking(_) => "appointment",
         ImportSubject::Consent(_) => "consent",
         ImportSubject::Record(_) => "record",
         ImportSubject::File(_) => "document",
         ImportSubject::Block(_) => "block",
-    }
+    };
+    (kind.to_owned(), uuid(subject.id()))
 }
 
 pub(super) fn hexadecimal(digests: &[[u8; 32]]) -> Vec<String> {
@@ -74,6 +73,7 @@ fn label_with_source(source: &str, label: &str) -> String {
 
 /// An item that an import wrote.
 pub(super) struct ImportStatus {
+    subject: ImportSubject,
     pub(super) now: VersionAndMark,
     pub(super) source: String,
 }
@@ -86,30 +86,17 @@ impl Extractor<'_> {
     /// Returns the item's import status and the name of its source, or `None` if no import wrote the item.
     pub(super) fn import_status(&self, subject: ImportSubject) -> Result<Option<ImportStatus>> {
         let now = version_and_mark(self.plain.view(), subject)?;
-        Ok(now.mark.source(self.plain.view())?.map(|source| ImportStatus { now, source }))
+        Ok(now.mark.source(self.plain.view())?.map(|source| ImportStatus { subject, now, source }))
     }
 
-    /// Writes an item's origin. `imported_digests` has the digests of what this cluster stored from the source; digests recorded by an
+    /// Writes an item's origin. `own` has the digests of what this cluster stored from the source; digests recorded by an
     /// earlier cluster take precedence.
-    pub(super) fn write_origin(
-        &mut self,
-        subject: ImportSubject,
-        ImportStatus { now, source }: ImportStatus,
-        label: Option<String>,
-        imported_digests: &[[u8; 32]],
-    ) -> Result<()> {
-        let imported_digests = hexadecimal(&self.imported_digests(subject, &now.mark, imported_digests)?);
-        let kind = item_kind_name(subject).to_owned();
-        let id = uuid(subject.id());
+    pub(super) fn write_origin(&mut self, status: ImportStatus, label: Option<String>, own: &[[u8; 32]]) -> Result<()> {
+        let ImportStatus { subject, now, source } = status;
+        let brought = hexadecimal(&self.imported_digests(subject, &now.mark, own)?);
+        let (kind, id) = kind_and_id(subject);
         let changed_by_staff = now.is_changed_by_staff();
-        self.write_import_state(&ExtractedStateLine::Origin {
-            kind,
-            id,
-            source,
-            label,
-            brought: imported_digests,
-            changed_by_staff,
-        })
+        self.write_import_state(&ExtractedStateLine::Origin { kind, id, source, label, brought, changed_by_staff })
     }
 
     pub(super) fn imported_digests(
@@ -138,14 +125,11 @@ impl Extractor<'_> {
     ) -> Result<Option<String>> {
         let view = self.plain.view();
         for who in versions.map(demographics_to_wire) {
-            for label in possible_patient_labels(&who, Id::from_bytes(*unit.as_bytes()))
-                .iter()
-                .map(|label| label_with_source(source, label))
-            {
+            for label in possible_patient_labels(&who, Id::from_bytes(*unit.as_bytes())) {
+                let label = label_with_source(source, &label);
                 for id in self.patient_ids_of_label(&label)? {
-                    if current_import_subject(view, ImportSubject::Patient(patient_of_label(view, id)?))?
-                        == ImportSubject::Patient(patient)
-                    {
+                    let labelled = ImportSubject::Patient(patient_of_label(view, id)?);
+                    if current_import_subject(view, labelled)? == ImportSubject::Patient(patient) {
                         self.numbering.add_label(&label);
                         self.queue_label_registrations(&label, patient)?;
                         return Ok(Some(label));
@@ -204,12 +188,10 @@ impl Extractor<'_> {
     pub(super) fn write_erasure_tokens(&mut self) -> Result<()> {
         let tokens = plantao_node_rules::security::privacy::tokens_of_erased_patients(self.plain.view())?;
         let keys = if tokens.is_empty() { Vec::new() } else { self.plain.erasure_keys()? };
-        keys.iter().try_for_each(|key| {
-            self.write_import_state(&ExtractedStateLine::ErasureKey { key: HEXLOWER.encode(&key.to_bytes()) })
-        })?;
-        tokens.iter().try_for_each(|token| {
-            self.write_import_state(&ExtractedStateLine::ErasureToken { token: HEXLOWER.encode(&token.to_bytes()) })
-        })
+        let keys = keys.iter().map(|key| ExtractedStateLine::ErasureKey { key: HEXLOWER.encode(&key.to_bytes()) });
+        let tokens =
+            tokens.iter().map(|it| ExtractedStateLine::ErasureToken { token: HEXLOWER.encode(&it.to_bytes()) });
+        keys.chain(tokens).try_for_each(|line| self.write_import_state(&line))
     }
 
     pub(super) fn write_import_sources(&mut self) -> Result<()> {
@@ -217,12 +199,9 @@ impl Extractor<'_> {
             let notes =
                 memory.notes.map(|notes| self.plain.source_notes(&name, &notes)).transpose()?.unwrap_or_default();
             let notes = String::from_utf8_lossy(&notes).into_owned();
-            if !(notes.is_empty() && memory.non_clinical_titles.is_empty()) {
-                self.write_import_state(&ExtractedStateLine::Source {
-                    name,
-                    notes,
-                    open_titles: memory.non_clinical_titles,
-                })?;
+            let open_titles = memory.non_clinical_titles;
+            if !(notes.is_empty() && open_titles.is_empty()) {
+                self.write_import_state(&ExtractedStateLine::Source { name, notes, open_titles })?;
             }
         }
         Ok(())
@@ -237,15 +216,10 @@ impl Extractor<'_> {
             let reason = self.plain.decrypt_directory(unit, block.id.as_bytes(), &block.reason)?.name;
             let (start_ms, end_ms) = (block.during.start.millis(), block.during.end.millis());
             let unit = self.directory_entry(prefix::UNIT, unit.as_bytes())?.fhir_id;
-            self.write_import_state(&ExtractedStateLine::Block {
-                id: block.id.to_string(),
-                unit,
-                resource: uuid(id),
-                is_room,
-                start_ms,
-                end_ms,
-                reason,
-            })?;
+            let resource = uuid(id);
+            let id = block.id.to_string();
+            let line = ExtractedStateLine::Block { id, unit, resource, is_room, start_ms, end_ms, reason };
+            self.write_import_state(&line)?;
         }
         Ok(())
     }

@@ -13,6 +13,7 @@ use crate::archive::arguments::ProgressPrinter;
 use anyhow::{Context as _, Result};
 use minicbor::Decode;
 use plantao_client::record_fingerprint::fingerprint;
+use plantao_fhir::with_retirement;
 use plantao_fhir_read::is_fhir_id;
 use plantao_import::{CLUSTER_LABEL, ExtractedStateLine};
 use plantao_json::{Object, object};
@@ -28,7 +29,7 @@ use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::command::{AppointmentState, Sealed};
 use plantao_node_rules::model::outcome::Resource;
 use plantao_node_rules::rows::{
-    AppointmentRow, ConsentRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
+    AppointmentRow, ConsentRow, PatientRow, PatientVersionRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
 };
 use plantao_node_rules::{rows, *};
 use plantao_node_store::crypto::FrameKind;
@@ -38,6 +39,9 @@ use std::collections::BTreeMap;
 
 /// Gives a verified chunk, if the source has it.
 pub(super) type ChunkFetcher<'a> = &'a dyn Fn(ChunkId) -> Result<Option<Vec<u8>>>;
+
+/// A method that writes out one row, given its id.
+type RowWriter<E, T> = fn(&mut E, [u8; 16], &T) -> Result<()>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum VersionSelection {
@@ -97,7 +101,7 @@ struct VersionAuthorship<'a> {
 }
 
 /// A row that is left out of the extract if the undo of an import has withdrawn its patient.
-trait PatientOwnedRow {
+trait PatientOwnedRow: for<'b> Decode<'b, ()> {
     fn patient(&self, _id: [u8; 16]) -> Option<PatientId> {
         None
     }
@@ -166,19 +170,15 @@ impl<'a> Extractor<'a> {
     }
 
     /// Writes the items of one kind, apart from those of erased, hidden or withdrawn patients, and counts them.
-    fn write_each<T: PatientOwnedRow + for<'b> Decode<'b, ()>>(
-        &mut self,
-        kind: u8,
-        write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
-    ) -> Result<u64> {
+    fn write_each<T: PatientOwnedRow>(&mut self, kind: u8, write: RowWriter<Self, T>) -> Result<u64> {
         self.write_each_matching(kind, |_| true, write)
     }
 
-    fn write_each_matching<T: PatientOwnedRow + for<'b> Decode<'b, ()>>(
+    fn write_each_matching<T: PatientOwnedRow>(
         &mut self,
         kind: u8,
         is_due: impl Fn(&T) -> bool,
-        write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
+        write: RowWriter<Self, T>,
     ) -> Result<u64> {
         let mut count = 0;
         let progress = ProgressPrinter::new();
@@ -211,10 +211,8 @@ impl<'a> Extractor<'a> {
     fn write_unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {
         let content = self.plain.decrypt_directory(UnitId::from_bytes(id), &id, &row.content)?;
         let organization = plantao_fhir::organization_resource(&row.slug, &content.name, &content.document);
-        self.out.append_line(
-            "organizations.ndjson",
-            plantao_fhir::with_retirement(organization, row.retired_at.map(ClusterTime::millis)),
-        )?;
+        let organization = with_retirement(organization, row.retired_at.map(ClusterTime::millis));
+        self.out.append_line("organizations.ndjson", organization)?;
         self.directory.insert((prefix::UNIT, id), DirectoryEntry { fhir_id: row.slug.clone(), name: content.name });
         let zone = rows::unit_zone(self.plain.view(), UnitId::from_bytes(id))?;
         zone.map_or(Ok(()), |zone| self.write_import_state(&ExtractedStateLine::Zone { unit: row.slug.clone(), zone }))
@@ -227,10 +225,8 @@ impl<'a> Extractor<'a> {
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
         self.out.append_line("roles.ndjson", plantao_fhir::practitioner_role(&fhir_id, &unit))?;
         let practitioner = plantao_fhir::practitioner_resource(&fhir_id, &content.name, &content.document);
-        self.out.append_line(
-            "practitioners.ndjson",
-            plantao_fhir::with_retirement(practitioner, row.retired_at.map(ClusterTime::millis)),
-        )?;
+        let practitioner = with_retirement(practitioner, row.retired_at.map(ClusterTime::millis));
+        self.out.append_line("practitioners.ndjson", practitioner)?;
         self.directory.insert((prefix::PRACTITIONER, id), DirectoryEntry { fhir_id, name: content.name });
         self.write_agenda_blocks(Resource::Practitioner(PractitionerId::from_bytes(id)), id, row.unit)
     }
@@ -240,19 +236,12 @@ impl<'a> Extractor<'a> {
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?;
         let fhir_id = fhir_label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
         let location = plantao_fhir::location_resource(&fhir_id, &unit.fhir_id, &content.name, &content.document);
-        self.out.append_line(
-            "locations.ndjson",
-            plantao_fhir::with_retirement(location, row.retired_at.map(ClusterTime::millis)),
-        )?;
+        self.out.append_line("locations.ndjson", with_retirement(location, row.retired_at.map(ClusterTime::millis)))?;
         self.directory.insert((prefix::ROOM, id), DirectoryEntry { fhir_id, name: content.name });
         self.write_agenda_blocks(Resource::Room(RoomId::from_bytes(id)), id, row.unit)
     }
 
-    fn decrypt_demographics(
-        &self,
-        patient: PatientId,
-        version: u32,
-    ) -> Result<(DemographicsContent, rows::PatientVersionRow)> {
+    fn decrypt_patient(&self, patient: PatientId, version: u32) -> Result<(DemographicsContent, PatientVersionRow)> {
         let stored =
             rows::patient_version(self.plain.view(), patient, version)?.context(Phrase("server-version-missing"))?;
         Ok((self.plain.decrypt_demographics(patient, version, &stored.content)?, stored))
@@ -262,19 +251,15 @@ impl<'a> Extractor<'a> {
         let patient = PatientId::from_bytes(id);
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?;
         let document = DocumentVersion { folder: "patients", id, patient, kind: "Patient", version: row.version };
-        let (person, _) = self.decrypt_demographics(patient, row.version)?;
+        let (person, _) = self.decrypt_patient(patient, row.version)?;
         let group = rows::merged_registrations(self.plain.view(), patient)?;
         let resource = convert::patient_to_fhir(patient, &unit.fhir_id, &person, &group).to_string();
-        self.write_current_version(
-            &document,
-            if person.document.is_empty() { resource.as_bytes() } else { &person.document },
-        )?;
+        let bytes = if person.document.is_empty() { resource.as_bytes() } else { &person.document };
+        self.write_current_version(&document, bytes)?;
         self.out.append_line("patients.ndjson", resource)?;
         if rows::has_objection(self.plain.view(), patient)? {
-            self.out.append_line(
-                "records.ndjson",
-                plantao_fhir::objection_resource(convert::patient_id_to_wire(patient)),
-            )?;
+            let objection = plantao_fhir::objection_resource(convert::patient_id_to_wire(patient));
+            self.out.append_line("records.ndjson", objection)?;
         }
         let DemographicsContent { name, cpf, birth_date, phones, email, .. } = &person;
         let main = group.first().filter(|main| **main != patient).map(ToString::to_string).unwrap_or_default();
@@ -284,40 +269,29 @@ impl<'a> Extractor<'a> {
         self.out.append_row(PATIENTS_TABLE, &cells)?;
         self.write_held_items(patient)?;
         if let Some(imported) = self.import_status(ImportSubject::Patient(patient))? {
-            let (first, _) = self.decrypt_demographics(patient, 1)?;
-            let (last, _) = self.decrypt_demographics(patient, imported.now.imported_version())?;
+            let (first, _) = self.decrypt_patient(patient, 1)?;
+            let (last, _) = self.decrypt_patient(patient, imported.now.imported_version())?;
             let label = self.find_source_label(patient, row.unit, &imported.source, [&first, &last])?;
             let has_own_uuid = String::from_utf8_lossy(&last.document).contains(&uuid(id));
             self.totals.without_label += u64::from(label.is_none() && !has_own_uuid);
-            self.write_origin(
-                ImportSubject::Patient(patient),
-                imported,
-                label,
-                &[Sha256::digest(&last.document).into()],
-            )?;
+            self.write_origin(imported, label, &[Sha256::digest(&last.document).into()])?;
         }
         for version in self.history_versions_to_write(row.version) {
-            let (person, stored) = self.decrypt_demographics(patient, version)?;
+            let (person, stored) = self.decrypt_patient(patient, version)?;
             let change =
                 VersionAuthorship { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
-            self.write_history_version(
-                &DocumentVersion { version, ..document },
-                &change,
-                convert::patient_to_fhir(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
-            )?;
+            let resource = convert::patient_to_fhir(patient, &unit.fhir_id, &person, &[]).to_string();
+            self.write_history_version(&DocumentVersion { version, ..document }, &change, resource.as_bytes())?;
         }
         Ok(())
     }
 
     fn write_booking(&mut self, id: [u8; 16], row: &AppointmentRow) -> Result<()> {
         let view = self.plain.view();
-        let patient = row.patient;
-        let slot = row.slot;
+        let &AppointmentRow { patient, slot, .. } = row;
         let appointment = AppointmentId::from_bytes(id);
-        let (person, _) = self.decrypt_demographics(
-            patient,
-            rows::patient(view, patient)?.context(Phrase("server-patient-missing"))?.version,
-        )?;
+        let newest = rows::patient(view, patient)?.context(Phrase("server-patient-missing"))?.version;
+        let (person, _) = self.decrypt_patient(patient, newest)?;
         let open = |walk: &Self, (version, frame): (u32, &Sealed)| {
             walk.plain.decrypt_for_patient(patient, &id, version, FrameKind::Appointment, frame)
         };
@@ -342,16 +316,12 @@ impl<'a> Extractor<'a> {
         };
         let document =
             DocumentVersion { folder: "appointments", id, patient, kind: "Appointment", version: row.version };
-        let now = plantao_fhir::with_confirmation(
-            resource(self, &rows::AppointmentVersionRow::from_booking(row))?,
-            row.confirmed_at.is_some(),
-        )
-        .to_string();
+        let now = resource(self, &rows::AppointmentVersionRow::from_booking(row))?;
+        let now = plantao_fhir::with_confirmation(now, row.confirmed_at.is_some()).to_string();
         self.write_current_version(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
         // A superseded booking is left out: it has another id in its source, and the importing cluster must find that one.
-        if !rows::import_mark(view, ImportSubject::Booking(appointment))?
-            .is_some_and(|mark| mark.is_superseded && mark.version == row.version)
-        {
+        let mark = rows::import_mark(view, ImportSubject::Booking(appointment))?;
+        if !mark.is_some_and(|mark| mark.is_superseded && mark.version == row.version) {
             self.out.append_line("appointments.ndjson", now)?;
         }
         let encaixe =
@@ -379,21 +349,15 @@ impl<'a> Extractor<'a> {
             let texts = self.plain.decrypt_texts(appointment, row, &then.corrections)?;
             let details = BookingDetails { texts, is_confirmed: then.confirmed_at.is_some() };
             let imported_digests = ImportedBooking { patient, slot: then.slot, state: then.state, details }.digest();
-            self.write_origin(ImportSubject::Booking(appointment), imported, None, &[imported_digests])?;
+            self.write_origin(imported, None, &[imported_digests])?;
         }
         for version in self.history_versions_to_write(row.version) {
             // Clusters below format level 3 kept no earlier versions of a booking.
             let Some(then) = rows::appointment_version(view, appointment, version)? else { continue };
-            let change = VersionAuthorship {
-                at: then.at,
-                by: then.by,
-                reason: Some(then.reason_version).zip(then.reason.as_ref()),
-            };
-            self.write_history_version(
-                &DocumentVersion { version, ..document },
-                &change,
-                resource(self, &then)?.to_string().as_bytes(),
-            )?;
+            let reason = Some(then.reason_version).zip(then.reason.as_ref());
+            let change = VersionAuthorship { at: then.at, by: then.by, reason };
+            let resource = resource(self, &then)?.to_string();
+            self.write_history_version(&DocumentVersion { version, ..document }, &change, resource.as_bytes())?;
         }
         Ok(())
     }
@@ -402,17 +366,11 @@ impl<'a> Extractor<'a> {
         let stored = rows::consent_version(self.plain.view(), ConsentId::from_bytes(id), 1)?
             .context(Phrase("server-document-missing"))?;
         let bytes = self.plain.decrypt_for_patient(row.patient, &id, 1, FrameKind::Consent, &stored.content)?;
-        self.write_current_version(
-            &DocumentVersion { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version },
-            &bytes,
-        )?;
+        let document =
+            DocumentVersion { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version };
+        self.write_current_version(&document, &bytes)?;
         if let Some(imported) = self.import_status(ImportSubject::Consent(ConsentId::from_bytes(id)))? {
-            self.write_origin(
-                ImportSubject::Consent(ConsentId::from_bytes(id)),
-                imported,
-                None,
-                &[Sha256::digest(&bytes).into()],
-            )?;
+            self.write_origin(imported, None, &[Sha256::digest(&bytes).into()])?;
         }
         Ok(self.out.append_line("records.ndjson", convert::consent_to_fhir(&uuid(id), row, &bytes))?)
     }
@@ -421,10 +379,8 @@ impl<'a> Extractor<'a> {
         let open = |plain: &RowDecryptor<'_>, version| {
             let stored = rows::record_version(plain.view(), RecordId::from_bytes(id), version)?
                 .context(Phrase("server-version-missing"))?;
-            anyhow::Ok((
-                plain.decrypt_for_patient(row.patient, &id, version, FrameKind::Record, &stored.content)?,
-                stored,
-            ))
+            let bytes = plain.decrypt_for_patient(row.patient, &id, version, FrameKind::Record, &stored.content)?;
+            anyhow::Ok((bytes, stored))
         };
         let document =
             DocumentVersion { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };
@@ -456,20 +412,15 @@ impl<'a> Extractor<'a> {
         } else {
             let mut resource = convert::record_to_fhir(&uuid(id), row, &bytes);
             // An imported record keeps the authorship that its source gave it. The person who imported it is not its author.
-            let author = self.authors.get(&by).filter(|_| imported.is_none());
+            let author = self.authors.get(&by).filter(|_| imported.is_none()).map(String::as_str);
             if imported.as_ref().is_none_or(|status| status.now.is_changed_by_staff())
                 || rows::patient(self.plain.view(), row.patient)?.is_none_or(|patient| patient.unit != row.unit)
             {
-                resource = plantao_fhir::with_authorship(
-                    resource,
-                    row.authored_at.millis(),
-                    &unit,
-                    author.map(String::as_str),
-                );
+                resource = plantao_fhir::with_authorship(resource, row.authored_at.millis(), &unit, author);
             }
             self.out.append_line("records.ndjson", resource)?;
             if let Some(imported) = imported {
-                self.write_origin(subject, imported, None, &imported_digests)?;
+                self.write_origin(imported, None, &imported_digests)?;
             }
         }
         self.out.append_line("index.ndjson", line)?;
@@ -498,11 +449,8 @@ impl<'a> Extractor<'a> {
         change: &VersionAuthorship<'_>,
         bytes: &[u8],
     ) -> Result<()> {
-        let mut line = self.write_document_file(
-            document,
-            format!("{}/{}.v{}", document.folder, uuid(document.id), document.version),
-            bytes,
-        )?;
+        let path = format!("{}/{}.v{}", document.folder, uuid(document.id), document.version);
+        let mut line = self.write_document_file(document, path, bytes)?;
         line.extend(object! {
             at: String = convert::format_time(change.at),
             by: String = change.by.to_string(),

@@ -63,8 +63,8 @@ impl Extractor<'_> {
         let mut count = 0;
         while let page @ [.., (_, last)] = &rows::audit_from_sequence(self.plain.view(), next, PAGE_ROWS_MAX)?[..] {
             for (_, entry) in page {
-                let (wire, id) =
-                    (entry_to_wire(entry), |wire: &[u8]| Id::from_wire(wire).ok().map(|id| id.to_string()));
+                let wire = entry_to_wire(entry);
+                let id = |wire: &[u8]| Id::from_wire(wire).ok().map(|id| id.to_string());
                 let unit = entry.unit.and_then(|unit| self.directory_entry(prefix::UNIT, unit.as_bytes()).ok());
                 let line = object! {
                     sequence: u64 = wire.sequence,

@@ -1,7 +1,7 @@
 //! Writes out which items are withdrawn or superseded. Imports into the next cluster then neither restore nor duplicate them, and
 //! another timeline of this cluster can list them.
 
-use super::import_state::{hexadecimal, item_kind_name};
+use super::import_state::{hexadecimal, kind_and_id};
 use super::{Extractor, uuid};
 use anyhow::Result;
 use data_encoding::HEXLOWER;
@@ -20,43 +20,26 @@ impl Extractor<'_> {
         &mut self,
         subject: ImportSubject,
         patient: PatientId,
-        imported_digests: &[[u8; 32]],
+        own: &[[u8; 32]],
     ) -> Result<()> {
-        self.write_withdrawal(subject)?;
-        let Some(mark) = self.staff_withdrawal_mark(subject)? else { return Ok(()) };
-        self.write_removed_import_item(subject, &mark, imported_digests)?;
-        let Some(essence) = self.imported_digests(subject, &mark, imported_digests)?.pop() else { return Ok(()) };
-        let kind = item_kind_name(subject).to_owned();
-        let id = uuid(subject.id());
+        let Some(mark) = self.write_withdrawal(subject, own)? else { return Ok(()) };
+        let Some(essence) = self.imported_digests(subject, &mark, own)?.pop() else { return Ok(()) };
+        let (kind, id) = kind_and_id(subject);
         let source = mark.source(self.plain.view())?.unwrap_or_default();
-        let imported_digests = hexadecimal(&[record_fingerprint_in_chart(patient, &essence)]);
-        self.write_import_state(&ExtractedStateLine::Gone {
-            kind,
-            id,
-            source,
-            brought: imported_digests,
-            by_content: true,
-            is_superseded: false,
-        })
+        let brought = hexadecimal(&[record_fingerprint_in_chart(patient, &essence)]);
+        let line = ExtractedStateLine::Gone { kind, id, source, brought, by_content: true, is_superseded: false };
+        self.write_import_state(&line)
     }
 
-    pub(super) fn write_withdrawn_file(&mut self, subject: ImportSubject, imported_digests: &[[u8; 32]]) -> Result<()> {
-        self.write_withdrawal(subject)?;
-        self.staff_withdrawal_mark(subject)?
-            .map_or(Ok(()), |mark| self.write_removed_import_item(subject, &mark, imported_digests))
-    }
-
-    fn write_withdrawal(&mut self, subject: ImportSubject) -> Result<()> {
-        self.write_import_state(&ExtractedStateLine::Withdrawn {
-            kind: item_kind_name(subject).to_owned(),
-            id: uuid(subject.id()),
-        })
-    }
-
-    /// Returns the import mark of a withdrawn item, unless the source itself withdrew the item and so may send it again.
-    fn staff_withdrawal_mark(&self, subject: ImportSubject) -> Result<Option<ImportMark>> {
+    /// Writes out a withdrawal. Returns the item's import mark, unless the source itself withdrew the item and so may send it
+    /// again. `own` has the digests of what this cluster stored from the source.
+    pub(super) fn write_withdrawal(&mut self, subject: ImportSubject, own: &[[u8; 32]]) -> Result<Option<ImportMark>> {
+        let (kind, id) = kind_and_id(subject);
+        self.write_import_state(&ExtractedStateLine::Withdrawn { kind, id })?;
         let now = self.import_status(subject)?.map(|status| status.now);
-        Ok(now.filter(|now| now.is_changed_by_staff() && !now.mark.is_superseded).map(|now| now.mark))
+        let Some(now) = now.filter(|now| now.is_changed_by_staff() && !now.mark.is_superseded) else { return Ok(None) };
+        self.write_removed_item(subject, &now.mark, own)?;
+        Ok(Some(now.mark))
     }
 
     pub(super) fn write_undone_imports(&mut self) -> Result<()> {
@@ -76,9 +59,8 @@ impl Extractor<'_> {
             let (id, mark) = row?;
             let is_removed = match &mark.detail {
                 Some(UnversionedMarkDetail::Block(set)) if !set.remove => {
-                    agenda::overlapping_blocks(view, set.resource, set.block.during)?
-                        .iter()
-                        .all(|block| block.id != set.block.id)
+                    let blocks = agenda::overlapping_blocks(view, set.resource, set.block.during)?;
+                    blocks.iter().all(|block| block.id != set.block.id)
                         && set.block.during.end > rows::audit_head(view)?.last_time.unwrap_or_default()
                 }
                 _ => false,
@@ -95,20 +77,15 @@ impl Extractor<'_> {
                 ImportSubject::Block(AppointmentId::from_bytes(id)),
             ] {
                 if rows::import_mark(view, subject)?.as_ref() == Some(&mark) {
-                    self.write_removed_import_item(subject, &mark, &[])?;
+                    self.write_removed_item(subject, &mark, &[])?;
                 }
             }
         }
         Ok(())
     }
 
-    fn write_removed_import_item(
-        &mut self,
-        subject: ImportSubject,
-        mark: &ImportMark,
-        imported_digests: &[[u8; 32]],
-    ) -> Result<()> {
-        let imported_digests = self.imported_digests(subject, mark, imported_digests)?;
+    fn write_removed_item(&mut self, subject: ImportSubject, mark: &ImportMark, own: &[[u8; 32]]) -> Result<()> {
+        let imported_digests = self.imported_digests(subject, mark, own)?;
         let by_content = match (subject, imported_digests.last()) {
             (ImportSubject::File(id), Some(digest)) => self.is_id_from_content(*id.as_bytes(), digest)?,
             (ImportSubject::Record(id), Some(digest)) => {
@@ -116,18 +93,11 @@ impl Extractor<'_> {
             }
             _ => false,
         };
-        let kind = item_kind_name(subject).to_owned();
-        let id = uuid(subject.id());
-        let imported_digests = hexadecimal(&imported_digests);
+        let (kind, id) = kind_and_id(subject);
         let source = mark.source(self.plain.view())?.unwrap_or_default();
-        self.write_import_state(&ExtractedStateLine::Gone {
-            kind,
-            id,
-            source,
-            brought: imported_digests,
-            by_content,
-            is_superseded: mark.is_superseded,
-        })
+        let brought = hexadecimal(&imported_digests);
+        let is_superseded = mark.is_superseded;
+        self.write_import_state(&ExtractedStateLine::Gone { kind, id, source, brought, by_content, is_superseded })
     }
 
     /// Whether an import has derived this id from the file's content.
