@@ -7,7 +7,7 @@ use crate::clinic::{
 };
 use crate::cluster::{failover, gateway, leadership, member, quorum, restart, switchover, token, upgrade};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::monitoring::{digest, doctor, endpoint, events, health, history, logs, notice, status, support, todo, top};
 use crate::privacy::{erasure, retention};
 use crate::security::{keys, lock, pki};
@@ -161,7 +161,7 @@ pub(crate) enum Command {
 
 impl Command {
     /// Updates the context's addresses and the state of backup disks where the command depends on them, then runs the command.
-    pub(crate) async fn run(self, session: &Session) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, session: &Session) -> Result<Exit> {
         if !matches!(self, Self::Context(_) | Self::Completion(_) | Self::Man(_) | Self::Explain(_) | Self::Version) {
             crate::session::context::sync_context_with_members(&session.global).await;
         }
@@ -201,7 +201,7 @@ impl Command {
 
     /// Boxes each command's future separately. A single future would repeat every command's code in its state machine and
     /// destructor.
-    fn dispatch(self, session: &Session) -> LocalBoxFuture<'_, Result<Exit, Failure>> {
+    fn dispatch(self, session: &Session) -> LocalBoxFuture<'_, Result<Exit>> {
         match self {
             Self::Todo(args) => Box::pin(todo::run(args, session)),
             Self::Monthly(args) => Box::pin(monthly::run(args, session)),

@@ -9,41 +9,38 @@ use std::process::ExitCode;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Exit {
     /// Everything was done.
-    Done,
+    Done = 0,
     /// The command failed for a reason that the message gives.
-    Failed,
+    Failed = 1,
     /// The command line or a value is wrong, or an answer was needed and nobody could be asked.
-    Usage,
+    Usage = 2,
     /// Some items failed.
-    Partial,
+    Partial = 3,
     /// From `status --check`: the cluster works, but something needs attention.
-    Degraded,
+    Degraded = 4,
     /// No quorum or no leader.
-    NoLeader,
+    NoLeader = 5,
     /// A precondition failed: a stale version, an unexpected leader, or a used request id.
-    Refused,
+    Refused = 6,
     /// The object does not exist, or the name is ambiguous.
-    NotFound,
+    NotFound = 7,
     /// The caller's identity lacks the permission.
-    Denied,
+    Denied = 8,
     /// Copies differ, or the audit trail is broken.
-    Integrity,
+    Integrity = 9,
     /// The command ran, but its goal was not met.
-    GoalNotMet,
+    GoalNotMet = 10,
     /// A slot, an id or a CPF is already taken.
-    Busy,
+    Busy = 11,
     /// No connection.
-    Connect,
+    Connect = 12,
     /// The write is saved in one node's outbox, and the cluster has not decided it yet.
-    Provisional,
+    Provisional = 13,
     /// The command timed out and **the outcome is unknown**: the write may have been applied.
-    Unknown,
+    Unknown = 124,
     /// Interrupted from the keyboard.
-    Interrupted,
+    Interrupted = 130,
 }
-
-/// The exit code for a command line that cannot be parsed.
-pub(crate) const USAGE_EXIT: Exit = Exit::Usage;
 
 impl Exit {
     /// Every code, in the order of the table.
@@ -68,24 +65,7 @@ impl Exit {
 
     /// Returns the numeric exit code. A number never changes its meaning.
     pub(crate) const fn code(self) -> u8 {
-        match self {
-            Self::Done => 0,
-            Self::Failed => 1,
-            Self::Usage => 2,
-            Self::Partial => 3,
-            Self::Degraded => 4,
-            Self::NoLeader => 5,
-            Self::Refused => 6,
-            Self::NotFound => 7,
-            Self::Denied => 8,
-            Self::Integrity => 9,
-            Self::GoalNotMet => 10,
-            Self::Busy => 11,
-            Self::Connect => 12,
-            Self::Provisional => 13,
-            Self::Unknown => 124,
-            Self::Interrupted => 130,
-        }
+        self as u8
     }
 
     /// Maps an error code (`PLT-nnnn`) to the exit code of a command that fails with it.

@@ -11,6 +11,8 @@ use plantao_text::{Phrase, Text, code};
 use std::io;
 use std::path::PathBuf;
 
+pub(crate) type Result<T, E = Failure> = std::result::Result<T, E>;
+
 #[derive(Debug)]
 pub(crate) enum Failure {
     /// No flag, environment variable or context names a cluster.
@@ -19,17 +21,11 @@ pub(crate) enum Failure {
         missing: &'static str,
     },
     /// `--context` names a context that the file does not have.
-    UnknownContext {
-        name: String,
-    },
+    UnknownContext { name: String },
     /// The contexts file is unreadable, or has unknown keys.
-    ContextFile {
-        why: String,
-    },
+    ContextFile { why: String },
     /// A certificate, key or root file that cannot be used.
-    Credentials {
-        why: String,
-    },
+    Credentials { why: String },
     /// A confirmation is needed and there is nobody to ask.
     NeedsConfirmation {
         /// The flag to add, with its value if that is known.
@@ -48,10 +44,7 @@ pub(crate) enum Failure {
         help: Option<String>,
     },
     /// The object that the command would create exists, with other values.
-    ExistsWithOtherValues {
-        why: String,
-        remedy: String,
-    },
+    ExistsWithOtherValues { why: String, remedy: String },
     /// The user declined the confirmation.
     Declined,
     /// The text is not a UUID, a label or an id prefix.
@@ -75,21 +68,13 @@ pub(crate) enum Failure {
         text: String,
     },
     /// No person and no certificate has this name.
-    UnknownAuthor {
-        text: String,
-    },
+    UnknownAuthor { text: String },
     /// A node reported that the object does not exist.
-    NotFoundOnNode {
-        why: String,
-    },
+    NotFoundOnNode { why: String },
     /// The text is not a valid, unambiguous time.
-    BadTime {
-        text: String,
-    },
+    BadTime { text: String },
     /// The text is not an IANA time zone.
-    BadZone {
-        text: String,
-    },
+    BadZone { text: String },
     /// A value that was refused before anything was sent.
     BadValue {
         /// Flag or field.
@@ -98,9 +83,7 @@ pub(crate) enum Failure {
         why: String,
     },
     /// The request id has expired, so the cluster could not distinguish a retry from a new request.
-    RequestExpired {
-        request_id: String,
-    },
+    RequestExpired { request_id: String },
     /// A file to be sent or imported cannot be read.
     ReadFile {
         /// `-` is the standard input.
@@ -114,31 +97,20 @@ pub(crate) enum Failure {
         source: io::Error,
     },
     /// The file was copied only in part.
-    FileTruncated {
-        path: PathBuf,
-    },
+    FileTruncated { path: PathBuf },
     /// A file that the command names is not in an image format that nodes accept.
-    NotAnImage {
-        path: PathBuf,
-    },
+    NotAnImage { path: PathBuf },
     /// The DICOM headers of these two files of a folder name different patients.
-    SeveralPatients {
-        one: PathBuf,
-        other: PathBuf,
-    },
+    SeveralPatients { one: PathBuf, other: PathBuf },
     /// The DICOM header of this file names somebody who is not the patient.
-    OtherPatient {
-        path: PathBuf,
-    },
+    OtherPatient { path: PathBuf },
     /// The file was sent completely, but was not durable on two sites before the timeout.
     NotDurableYet {
         /// The step that the file still waits for.
         why: String,
     },
     /// The bytes that were read differ from those that were stored, or a copy cannot be verified.
-    ImageDamaged {
-        why: String,
-    },
+    ImageDamaged { why: String },
     /// A copy of the archive cannot be read or written.
     Archive(archive::Error),
     /// A backup would go to this computer's own disk, at a place where another disk belongs.
@@ -147,9 +119,7 @@ pub(crate) enum Failure {
         why: String,
     },
     /// The directory of an import holds no request.
-    NoOutbox {
-        path: PathBuf,
-    },
+    NoOutbox { path: PathBuf },
     /// An import did not begin, so nothing was written.
     ImportNotStarted {
         /// The number in `PLT-nnnn`.
@@ -167,21 +137,13 @@ pub(crate) enum Failure {
         why: String,
     },
     /// The cluster denied permission.
-    Denied {
-        why: String,
-    },
+    Denied { why: String },
     /// The cluster is temporarily unavailable. Nothing was applied.
-    Unavailable {
-        why: String,
-    },
+    Unavailable { why: String },
     /// The cluster rejected the request as invalid.
-    Invalid {
-        why: String,
-    },
+    Invalid { why: String },
     /// A response that this version cannot read.
-    BadResponse {
-        why: String,
-    },
+    BadResponse { why: String },
     /// The request timed out, and nobody knows whether it was applied.
     UnknownOutcome {
         request_id: String,
@@ -198,20 +160,11 @@ pub(crate) enum Failure {
         holder: String,
     },
     /// The leader is not the node that `--expect-leader` names.
-    UnexpectedLeader {
-        expected: String,
-        actual: String,
-    },
+    UnexpectedLeader { expected: String, actual: String },
     /// The name that was given as confirmation is not the node's name.
-    WrongNodeName {
-        expected: String,
-        actual: String,
-    },
+    WrongNodeName { expected: String, actual: String },
     /// The name that was given as confirmation is not the cluster's name.
-    WrongClusterName {
-        expected: String,
-        actual: String,
-    },
+    WrongClusterName { expected: String, actual: String },
     /// A quorum recovery was accepted, but the node did not come back before the timeout.
     RecoveryUnderWay,
     /// A membership change was accepted, but did not finish before the timeout.
@@ -219,20 +172,17 @@ pub(crate) enum Failure {
         /// The steps that the change still waits for.
         why: String,
     },
+    /// No node knows a leader.
     NoLeader,
     /// The nodes' state digests differ at the same log index.
-    DigestsDiffer {
-        index: u64,
-    },
+    DigestsDiffer { index: u64 },
     /// The hash chain of the audit trail is broken.
     AuditTrailBroken {
         /// The first entry that breaks the chain.
         sequence: u64,
     },
     /// The data that an import read back differs from its files.
-    ReadBackDiffers {
-        count: u64,
-    },
+    ReadBackDiffers { count: u64 },
     /// The requested changes are no longer retained.
     Compacted {
         /// The caller must list again, and then watch from this index.
@@ -246,38 +196,28 @@ pub(crate) enum Failure {
     /// The recovery key does not unlock the CA.
     WrongRecoveryKey,
     /// Certificates must not be changed while a node is down or there is no leader.
-    ClusterNotHealthy {
-        why: String,
-    },
+    ClusterNotHealthy { why: String },
     /// Some nodes did not accept the certificate, roots or revocation list.
     InstallIncomplete {
         /// The first such node, and its error.
         why: String,
     },
     /// A step of a root rotation was requested before the step that it depends on.
-    RotationStepOutOfOrder {
-        why: String,
-    },
+    RotationStepOutOfOrder { why: String },
     /// Member units that do not answer, and for which the operator has not vouched.
-    UnitAbsent {
-        names: String,
-    },
+    UnitAbsent { names: String },
     /// Somebody cancelled the key rotation that this command waited for.
     RotationCancelled,
     /// No key rotation is pending, or the rotation has already switched keys.
     NoRotation,
     /// The file for the new recovery key is empty, but the rotation with this id already has its recovery key.
-    OtherRotation {
-        id: String,
-    },
+    OtherRotation { id: String },
     /// The wait timed out, and the handover of a computer's passwords is still open.
     HandoverPending,
     /// A manager declined the handover, another operator requested one, or the handover expired after its day.
     HandoverEnded,
     /// The unit has no web app that serves restic. Only the web apps of `nodes` do.
-    NoWebApp {
-        nodes: Vec<String>,
-    },
+    NoWebApp { nodes: Vec<String> },
     /// A repair would let restic delete for no reason.
     NoRepairNeeded,
     /// `computer undelete` found nothing.
@@ -285,17 +225,11 @@ pub(crate) enum Failure {
     /// The repository has no snapshot.
     NoBackup,
     /// A node or a copy would be abroad, and the cluster has no legal basis for that country.
-    NoLegalBasis {
-        country: String,
-    },
+    NoLegalBasis { country: String },
     /// The request for a patient's copy names somebody who could not export it.
-    NoClinician {
-        login: String,
-    },
+    NoClinician { login: String },
     /// `explain` was given a code that does not exist.
-    UnknownCode {
-        text: String,
-    },
+    UnknownCode { text: String },
     /// The reader closed the output pipe. This is no error, but nothing more can be printed.
     OutputClosed,
     /// The output cannot be written, e.g. to a full disk.
@@ -310,14 +244,9 @@ pub(crate) enum Failure {
     /// No joining server was confirmed in time.
     InvitationExpired,
     /// A certificate, ours or the nodes', is not accepted.
-    Distrusted {
-        distrust: CertificateFailure,
-        why: String,
-    },
+    Distrusted { distrust: CertificateFailure, why: String },
     /// Our certificate's lease has lapsed, or never began.
-    LeaseNotActive {
-        help: Text,
-    },
+    LeaseNotActive { help: Text },
 }
 
 impl std::fmt::Display for Failure {
@@ -332,6 +261,18 @@ impl std::fmt::Display for Failure {
 impl std::error::Error for Failure {}
 
 impl Failure {
+    pub(crate) fn bad_value(field: &'static str, why: impl ToString) -> Self {
+        Self::BadValue { field, why: why.to_string() }
+    }
+
+    pub(crate) fn bad_response(why: impl ToString) -> Self {
+        Self::BadResponse { why: why.to_string() }
+    }
+
+    pub(crate) fn other(error: impl std::error::Error + 'static) -> Self {
+        Self::Other { why: error_chain(&error) }
+    }
+
     pub(crate) fn exit(&self) -> Exit {
         match self {
             // The pipe's reader has seen all that it wanted.
@@ -461,13 +402,10 @@ impl Failure {
     /// Converts the error of a change of leadership. A refusal by a check keeps its code.
     pub(crate) fn from_leadership_error(error: Error) -> Self {
         match error {
-            Error::Unavailable(answer) => match answer.code {
-                Some(code) => {
-                    Self::Refused { code, why: format!("{}: {}", answer.endpoint, answer.text), help: answer.help }
-                }
-                None => Self::from_write_error(Error::Unavailable(answer), 0),
-            },
-            error => Self::from_write_error(error, 0),
+            Error::Unavailable(answer) if let Some(code) = answer.code => {
+                Self::Refused { code, why: format!("{}: {}", answer.endpoint, answer.text), help: answer.help }
+            }
+            error => error.into(),
         }
     }
 
@@ -505,16 +443,7 @@ impl Failure {
             Error::Invalid(answer) => Self::Invalid { why: why(&answer) },
             Error::Denied(answer) => Self::Denied { why: why(&answer) },
             Error::NotFound(answer) => Self::NotFoundOnNode { why: why(&answer) },
-            // These refusals have their own remedies: a cut-off node accepts no provisional work, or a disk takes no image.
-            Error::Unavailable(answer)
-                if matches!(
-                    answer.code,
-                    Some(
-                        code::NEEDS_MAJORITY
-                            ..=code::CUT_OFF_TOO_LONG | code::CANNOT_STORE_IMAGES | code::CHUNK_DISK_FULL
-                    )
-                ) =>
-            {
+            Error::Unavailable(answer) if answer.code.is_some_and(has_own_remedy) => {
                 Self::from_leadership_error(Error::Unavailable(answer))
             }
             // A node's response always has a code, so an error without a code means that no node was reached.
@@ -524,9 +453,14 @@ impl Failure {
                 Self::UnknownOutcome { request_id: request_id.to_string(), not_after_ms, why: why(&last) }
             }
             Error::Protocol(what) => Self::BadResponse { why: what.to_owned() },
-            error @ Error::Randomness(_) => Self::Other { why: error_chain(&error) },
+            error @ Error::Randomness(_) => Self::other(error),
         }
     }
+}
+
+/// These refusals have their own remedies: a cut-off node accepts no provisional work, or a disk takes no image.
+fn has_own_remedy(code: u32) -> bool {
+    matches!(code, code::NEEDS_MAJORITY..=code::CUT_OFF_TOO_LONG | code::CANNOT_STORE_IMAGES | code::CHUNK_DISK_FULL)
 }
 
 /// Formats an error and its causes, joined by colons. Each is one clause, and does not repeat its own causes.

@@ -421,7 +421,7 @@ fn every_command_has_examples_and_portuguese_help() {
 #[test]
 fn every_help_example_parses() {
     for examples in examples::all_examples() {
-        for line in examples.lines {
+        for line in &examples.lines() {
             let words = shell_words(line);
             let parsed = help::help_tree(Cli::command(), Lang::En).try_get_matches_from(&words);
             assert!(parsed.is_ok(), "{line}\n{}", parsed.unwrap_err());
@@ -434,7 +434,7 @@ fn every_help_example_parses() {
 fn help_examples_are_not_wrapped_on_a_narrow_terminal() {
     visit_commands(&help::help_tree(Cli::command(), Lang::En), &mut Vec::new(), &mut |command, path| {
         let page = command.clone().term_width(40).render_help().to_string();
-        for line in examples::all_examples().find(|examples| examples.path == path).unwrap().lines {
+        for line in &examples::all_examples().find(|examples| examples.path == path).unwrap().lines() {
             assert!(page.contains(line), "{page}");
         }
     });

@@ -1,6 +1,6 @@
 //! Reads files and standard input with size limits, and prompts the user.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use plantao_text::{Phrase, text};
 use std::fs::File;
 use std::io::{self, BufRead, IsTerminal, Read, Write};
@@ -12,7 +12,7 @@ pub(crate) const DOCUMENT_BYTES_MAX: u64 = plantao_proto::limits::DOCUMENT_BYTES
 const VALUE_BYTES_MAX: u64 = 4 << 10;
 
 /// Reads a whole file, or standard input for `-`. Refuses input that is longer than `bytes_max`.
-pub(crate) fn read_file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
+pub(crate) fn read_file(path: &Path, bytes_max: u64) -> Result<Vec<u8>> {
     let fail = |source| Failure::ReadFile { path: path.to_owned(), source };
     let reader: Box<dyn Read> =
         if path == Path::new("-") { Box::new(io::stdin().lock()) } else { Box::new(File::open(path).map_err(fail)?) };
@@ -20,16 +20,13 @@ pub(crate) fn read_file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure>
     // Reading one extra byte distinguishes "exactly full" from "too long".
     reader.take(bytes_max + 1).read_to_end(&mut bytes).map_err(fail)?;
     if bytes.len() as u64 > bytes_max {
-        return Err(Failure::ReadFile {
-            path: path.to_owned(),
-            source: io::Error::other(text!("cli-longer-than-bytes", bytes_max).to_string()),
-        });
+        return Err(fail(io::Error::other(text!("cli-longer-than-bytes", bytes_max).to_string())));
     }
     Ok(bytes)
 }
 
 /// As [`read_file`], for a text in any encoding that Notepad writes.
-pub(crate) fn read_text_file(path: &Path, bytes_max: u64) -> Result<String, Failure> {
+pub(crate) fn read_text_file(path: &Path, bytes_max: u64) -> Result<String> {
     let bytes = read_file(path, bytes_max)?;
     let text = plantao_formats::text_file::decode_unicode(&bytes);
     Ok(text.map_or_else(|| String::from_utf8_lossy(&bytes).into_owned(), |text| text.to_string()))
@@ -37,26 +34,22 @@ pub(crate) fn read_text_file(path: &Path, bytes_max: u64) -> Result<String, Fail
 
 /// Returns a flag's value. `-` reads the first line of standard input instead, which keeps the value out of the shell's history
 /// and the process list.
-pub(crate) fn flag_or_stdin(flag: String) -> Result<String, Failure> {
+pub(crate) fn flag_or_stdin(flag: String) -> Result<String> {
     if flag != "-" {
         return Ok(flag);
     }
-    let fail = |source| Failure::ReadFile { path: PathBuf::from("-"), source };
-    let mut line = String::new();
-    io::stdin().lock().take(VALUE_BYTES_MAX).read_line(&mut line).map_err(fail)?;
-    Ok(line.trim_end_matches(['\r', '\n']).to_owned())
+    Ok(read_line()?.trim_end_matches(['\r', '\n']).to_owned())
 }
 
 /// A text from the standard input, of at most `bytes_max` bytes, without the line break at its end.
-pub(crate) fn read_stdin(bytes_max: u64) -> Result<String, Failure> {
-    let fail = |what: &str| Failure::BadValue { field: "-", why: what.to_owned() };
-    let text =
-        String::from_utf8(read_file(Path::new("-"), bytes_max)?).map_err(|_| fail(Phrase("cli-not-utf-8").local()))?;
+pub(crate) fn read_stdin(bytes_max: u64) -> Result<String> {
+    let text = String::from_utf8(read_file(Path::new("-"), bytes_max)?);
+    let text = text.map_err(|_| Failure::bad_value("-", Phrase("cli-not-utf-8").local()))?;
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 
 /// Asks a question on the terminal. Only an explicit yes counts as yes.
-pub(crate) fn ask_yes_no(question: &str) -> Result<bool, Failure> {
+pub(crate) fn ask_yes_no(question: &str) -> Result<bool> {
     Ok(is_yes(&prompt_line(question)?))
 }
 
@@ -65,13 +58,20 @@ pub(crate) fn is_yes(answer: &str) -> bool {
 }
 
 /// A line from the terminal, without blanks around it.
-pub(crate) fn prompt_line(question: &str) -> Result<String, Failure> {
-    let fail = |source| Failure::ReadFile { path: PathBuf::from("-"), source };
+pub(crate) fn prompt_line(question: &str) -> Result<String> {
     let mut stderr = io::stderr();
     write!(stderr, "{question} ").and_then(|()| stderr.flush()).map_err(Failure::Output)?;
-    let mut answer = String::new();
-    io::stdin().lock().take(VALUE_BYTES_MAX).read_line(&mut answer).map_err(fail)?;
-    Ok(answer.trim().to_owned())
+    Ok(read_line()?.trim().to_owned())
+}
+
+fn read_line() -> Result<String> {
+    let mut line = String::new();
+    io::stdin().lock().take(VALUE_BYTES_MAX).read_line(&mut line).map_err(stdin_failure)?;
+    Ok(line)
+}
+
+fn stdin_failure(source: io::Error) -> Failure {
+    Failure::ReadFile { path: PathBuf::from("-"), source }
 }
 
 /// Whether there is somebody to ask.
@@ -80,8 +80,8 @@ pub(crate) fn is_interactive() -> bool {
 }
 
 /// Asks without showing what is typed.
-pub(crate) fn prompt_secret(question: &str) -> Result<String, Failure> {
-    rpassword::prompt_password(question).map_err(|source| Failure::ReadFile { path: PathBuf::from("-"), source })
+pub(crate) fn prompt_secret(question: &str) -> Result<String> {
+    rpassword::prompt_password(question).map_err(stdin_failure)
 }
 
 #[cfg(test)]

@@ -28,7 +28,7 @@ mod utilities;
 
 use crate::args::{Cli, Command};
 use crate::clinic::import;
-use crate::exit::{Exit, USAGE_EXIT};
+use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Output, Style};
 use crate::session::Session;
@@ -93,16 +93,16 @@ fn report_parse_result(error: &clap::Error, lang: Lang, arguments: &[OsString]) 
         }
         _ if plantao_messages_help::wants_json(arguments) => {
             out.print_stderr(&output::json::render_usage_error(error));
-            USAGE_EXIT
+            Exit::Usage
         }
         // A user who names only a group of commands wants to see its subcommands.
         ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand | ErrorKind::MissingSubcommand => {
             out.print_stderr(help::help_page_for(Cli::command(), arguments, lang).trim_end());
-            USAGE_EXIT
+            Exit::Usage
         }
         _ => {
             out.print_stderr(&help::format_usage_error(error, lang));
-            USAGE_EXIT
+            Exit::Usage
         }
     }
 }
@@ -111,22 +111,16 @@ fn report_parse_result(error: &clap::Error, lang: Lang, arguments: &[OsString]) 
 fn run(cli: Cli, lang: Lang) -> Exit {
     let out =
         Output { format: cli.global.output, lang, style: Style::detect(cli.global.color), quiet: cli.global.quiet };
-    let zone = match Zone::from_name(cli.global.zone.as_deref().unwrap_or(time::ZONE_DEFAULT)) {
-        Ok(zone) => zone,
+    let zone = Zone::from_name(cli.global.zone.as_deref().unwrap_or(time::ZONE_DEFAULT));
+    let runtime = || tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(Failure::other);
+    let (zone, runtime) = match zone.and_then(|zone| Ok((zone, runtime()?))) {
+        Ok(started) => started,
         Err(failure) => {
             out.print_failure(&failure);
             return failure.exit();
         }
     };
     let session = Session { out, zone, global: cli.global, slow_nodes: std::sync::OnceLock::new() };
-    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => {
-            let failure = Failure::Other { why: failure::error_chain(&error) };
-            session.out.print_failure(&failure);
-            return failure.exit();
-        }
-    };
     let result = runtime.block_on(async {
         let result = tokio::select! {
             result = cli.command.run(&session) => result,
@@ -139,8 +133,5 @@ fn run(cli: Cli, lang: Lang) -> Exit {
     });
     // A worker that is still reading a file must not delay the exit.
     runtime.shutdown_background();
-    match result {
-        Ok(exit) => exit,
-        Err(failure) => failure.exit(),
-    }
+    result.unwrap_or_else(|failure| failure.exit())
 }

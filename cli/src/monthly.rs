@@ -6,8 +6,8 @@ use super::backup::drill::DrillCommand;
 use super::backup::{BackupCommand, NodeArchives, compliance, drill};
 use super::monitoring::todo;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Cell, Column, Format, Items, Output, Report, Table, Tone};
+use crate::failure::{Failure, Result};
+use crate::output::{Cell, Format, Output, Report, Table, Tone};
 use crate::session::Session;
 use clap::{Args, Parser};
 use plantao_json::object;
@@ -52,7 +52,7 @@ struct MonthlyRoutine {
     steps: Vec<(String, Exit)>,
 }
 
-pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit> {
     if let Some(place) = args.places.iter().find(|place| !args.folder && backup::is_plain_folder(place)) {
         return Err(Failure::DiskNotMounted { why: say!(session.out.lang, "todo-only-a-folder", place) });
     }
@@ -126,7 +126,7 @@ impl MonthlyRoutine {
 }
 
 /// Lists the overdue drills; usually none, because nodes run them automatically. The backup step has already run `ransomware`.
-async fn overdue_drills(session: &Session) -> Result<Vec<String>, Failure> {
+async fn overdue_drills(session: &Session) -> Result<Vec<String>> {
     let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
     let scenarios = node.list_drills(ListDrillsRequest {}).await?.scenarios.into_iter();
     let is_listed =
@@ -139,21 +139,12 @@ async fn overdue_drills(session: &Session) -> Result<Vec<String>, Failure> {
 }
 
 fn summary_report(steps: &[(String, Exit)], is_done: bool, lang: Lang) -> Report {
-    let row = |(line, exit): &(String, Exit)| match exit {
-        Exit::Done => vec![line.as_str().into(), Cell { text: say!(lang, "todo-step-passed"), tone: Tone::Good }],
-        _ => vec![line.as_str().into(), Cell { text: say!(lang, "todo-step-failed"), tone: Tone::Bad }],
-    };
-    let footer = vec![if is_done { say!(lang, "todo-month-done") } else { say!(lang, "todo-month-failed") }];
-    Report {
-        kind: "monthly",
-        head: object! { done: bool = is_done },
-        items: Items::Many(
-            "steps",
-            steps.iter().map(|(line, exit)| object! { command: &str = line, exit_code: u8 = exit.code() }).collect(),
-        ),
-        table: Table {
-            footer,
-            ..Table::new([Phrase("what"), Phrase("outcome")].map(Column::left).into(), steps.iter().map(row).collect())
-        },
-    }
+    let table =
+        Table::of(steps).left(Phrase("what"), |(line, _)| line).left(Phrase("outcome"), |(_, exit)| match exit {
+            Exit::Done => Cell { text: say!(lang, "todo-step-passed"), tone: Tone::Good },
+            _ => Cell { text: say!(lang, "todo-step-failed"), tone: Tone::Bad },
+        });
+    let footer = [if is_done { say!(lang, "todo-month-done") } else { say!(lang, "todo-month-failed") }];
+    let items = steps.iter().map(|(line, exit)| object! { command: &str = line, exit_code: u8 = exit.code() });
+    Report::many("monthly", "steps", items, table.with_footer(footer)).with_head(object! { done: bool = is_done })
 }

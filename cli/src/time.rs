@@ -1,6 +1,6 @@
 //! Parses and formats times. The cluster uses milliseconds in UTC, and time zones are for display and input only.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
@@ -33,10 +33,9 @@ pub(crate) struct FormattedSlot {
 
 impl Zone {
     /// An IANA name, such as `America/Manaus`.
-    pub(crate) fn from_name(name: &str) -> Result<Self, Failure> {
-        find_zone(name)
-            .map(|own| Self { own, units: BTreeMap::new() })
-            .map_err(|_| Failure::BadZone { text: name.to_owned() })
+    pub(crate) fn from_name(name: &str) -> Result<Self> {
+        let own = find_zone(name).map_err(|_| Failure::BadZone { text: name.to_owned() })?;
+        Ok(Self { own, units: BTreeMap::new() })
     }
 
     pub(crate) fn with_units(&self, zones: &[UnitZone]) -> Self {
@@ -103,7 +102,7 @@ impl Zone {
     }
 
     /// Parses RFC 3339 with an offset, or `2026-11-24 14:45`, `2026-11-24T14:45` or `24/11/2026 14:45` in this zone.
-    pub(crate) fn parse(&self, text: &str) -> Result<i64, Failure> {
+    pub(crate) fn parse(&self, text: &str) -> Result<i64> {
         plantao_net::time::parse_in_zone(text, &self.own).ok_or_else(|| Failure::BadTime { text: text.to_owned() })
     }
 
@@ -113,25 +112,23 @@ impl Zone {
     }
 
     /// As [`Zone::parse`], or a span from now on: `2h`.
-    pub(crate) fn parse_future(&self, text: &str) -> Result<i64, Failure> {
+    pub(crate) fn parse_future(&self, text: &str) -> Result<i64> {
         parse_span_ms(text).map_or_else(|| self.parse(text), |span| Ok(now_ms().saturating_add(span)))
     }
 
     /// As [`Zone::parse`], or a span back from now: `3d`.
-    pub(crate) fn parse_past(&self, text: &str) -> Result<i64, Failure> {
+    pub(crate) fn parse_past(&self, text: &str) -> Result<i64> {
         parse_span_ms(text).map_or_else(|| self.parse(text), |span| Ok(now_ms().saturating_sub(span)))
     }
 
     /// Parses `2026-11-24` or `24/11/2026` into that whole day in this zone, `[from, to)`.
-    pub(crate) fn parse_day_range(&self, text: &str) -> Result<(i64, i64), Failure> {
+    pub(crate) fn parse_day_range(&self, text: &str) -> Result<(i64, i64)> {
         let bad = || Failure::BadTime { text: text.to_owned() };
         let date = ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok());
         // `22/12/26` would be in the year 26.
         let date = date.filter(|date| date.year() >= YEAR_MIN).ok_or_else(bad)?;
-        let start = |date: Date| -> Result<i64, Failure> {
-            Ok(date.to_zoned_datetime(self.own.clone()).map_err(|_| bad())?.timestamp().as_millisecond())
-        };
-        Ok((start(date)?, start(date.checked_add(1.day()).map_err(|_| bad())?)?))
+        let start = |date: Date| Some(date.to_zoned_datetime(self.own.clone()).ok()?.timestamp().as_millisecond());
+        start(date).zip(date.checked_add(1.day()).ok().and_then(start)).ok_or_else(bad)
     }
 
     /// The day that contains `ms`, as [`Zone::parse_day_range`] takes it.
@@ -149,8 +146,7 @@ pub(crate) fn parse_span_ms(text: &str) -> Option<i64> {
 pub(crate) fn seconds_parser(range: RangeInclusive<u64>) -> impl Fn(&str) -> Result<u64, String> + Clone {
     move |text| {
         let seconds = text.parse().ok().or_else(|| u64::try_from(parse_span_ms(text)? / 1_000).ok());
-        let min = range.start().to_string();
-        let max = range.end().to_string();
+        let [min, max] = [range.start(), range.end()].map(u64::to_string);
         seconds.filter(|it| range.contains(it)).ok_or_else(|| text!("cli-seconds-within", min, max).to_string())
     }
 }

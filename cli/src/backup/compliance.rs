@@ -6,12 +6,13 @@
 use super::NodeArchives;
 use super::view::copy_json;
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
-use crate::output::{Cell, Column, Format, Formatter, Items, Output, Report, Table, Tone};
+use crate::failure::{Failure, Result, error_chain};
+use crate::output::table::TableBuilder;
+use crate::output::{Cell, Formatter, Report, Table, Tone, json};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::{Args, Subcommand};
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_size, format_span, say};
 use plantao_net::pki::ReportKey;
@@ -43,22 +44,19 @@ pub(crate) struct CopyProofArgs {
     sign: Option<PathBuf>,
 }
 
-pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result<Exit> {
     let ComplianceCommand::ThreeTwoOne(args) = command;
     // Loads the key first, so that an unusable key is reported before the work.
-    let key = args.sign.as_deref().map(ReportKey::read).transpose();
-    let key = key.map_err(|error| Failure::CaError { why: error_chain(&error) })?;
+    let ca_failure = |error| Failure::CaError { why: error_chain(&error) };
+    let key = args.sign.as_deref().map(ReportKey::read).transpose().map_err(ca_failure)?;
     let proof = request_copy_proof(&args, session).await?;
     let report =
         proof_report(&proof, &NodeArchives::fetch(session).await?.newest_response().copies, &session.formatter());
     if let Some(path) = &args.report {
-        let lang = session.out.lang;
-        let out = Output { format: Format::Json, lang, style: session.out.style, quiet: true };
-        let document = out.render(&report);
+        let document = json::render_document(&report);
         write_file(path, document.as_bytes())?;
         if let Some(key) = &key {
-            let signature = key.sign(document.as_bytes());
-            let signature = signature.map_err(|error| Failure::CaError { why: error_chain(&error) })?;
+            let signature = key.sign(document.as_bytes()).map_err(ca_failure)?;
             let mut name = path.as_os_str().to_owned();
             name.push(".sig");
             write_file(Path::new(&name), &signature)?;
@@ -66,7 +64,7 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
     }
     session.out.print_report(&report)?;
     if let Some(path) = &args.report {
-        session.out.print_note(&text!("cli-report-written", file = path.display().to_string(), signed = key.is_some()));
+        session.note(text!("cli-report-written", file = path.display().to_string(), signed = key.is_some()));
     }
     Ok(match proof.verdict() {
         Verdict::Holds | Verdict::HoldsSimulated => Exit::Done,
@@ -74,29 +72,25 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
     })
 }
 
-fn write_file(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
+fn write_file(path: &Path, bytes: &[u8]) -> Result<()> {
     std::fs::write(path, bytes).map_err(|source| Failure::Other { why: format!("{}: {source}", path.display()) })
 }
 
-async fn request_copy_proof(args: &CopyProofArgs, session: &Session) -> Result<Proof, Failure> {
+async fn request_copy_proof(args: &CopyProofArgs, session: &Session) -> Result<Proof> {
     let cluster = session.admin_cluster()?;
     let request =
         ProveRequest { challenge_chunks: args.challenge, check_age_ms_max: args.check_age.saturating_mul(DAY_MS) };
-    let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(0) };
-    let style = ProgressStyle::with_template("{msg} {bar:30} {pos}/{len}");
-    bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
-    let mut failure = None;
+    let bar = session.out.progress_bar(0, "{msg} {bar:30} {pos}/{len}");
+    let mut proof = Err(Failure::Connect { why: String::new() });
     for node in cluster.admin_nodes() {
-        match node.prove(request, |progress| show_progress(&bar, &progress, session.out.lang)).await {
-            Ok(proof) => {
-                bar.finish_and_clear();
-                return Ok(proof);
-            }
-            Err(error) => failure = Some(Failure::from(error)),
+        proof =
+            node.prove(request, |progress| show_progress(&bar, &progress, session.out.lang)).await.map_err(Into::into);
+        if proof.is_ok() {
+            break;
         }
     }
     bar.finish_and_clear();
-    Err(failure.unwrap_or(Failure::Connect { why: String::new() }))
+    proof
 }
 
 fn show_progress(bar: &ProgressBar, progress: &ProofProgress, lang: Lang) {
@@ -143,7 +137,7 @@ pub(crate) fn answer_cell(answer: HolderAnswer, lang: Lang) -> Cell {
         HolderAnswer::NoStore => (Phrase("no-store"), Tone::Bad),
         HolderAnswer::Refuted => (Phrase("refuted"), Tone::Bad),
     };
-    Cell { text: lang.localize(word).to_owned(), tone }
+    Cell::phrase(lang, word, tone)
 }
 
 /// Formats an age in the largest whole unit that fits.
@@ -210,50 +204,44 @@ fn group_findings(findings: &[ProofFinding]) -> Vec<(&ProofFinding, u64)> {
     alike
 }
 
-fn holder_row(holder: &ProofHolder, lang: Lang) -> Vec<Cell> {
-    let missing = holder.lost_chunks + holder.awaited_chunks;
-    let proved = Cell {
-        text: format!("{}/{}", holder.proved, holder.challenged),
-        tone: if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
-    };
-    vec![
-        holder.name.as_str().into(),
-        holder.site.as_str().into(),
-        holder.country.as_str().into(),
-        holder.medium.as_str().into(),
-        Cell::yes_or_no(lang, holder.off_site),
-        answer_cell(holder.answer(), lang),
-        holder.held_chunks.to_string().into(),
-        format_size(lang, holder.held_bytes).into(),
-        Cell { text: missing.to_string(), tone: if missing > 0 { Tone::Bad } else { Tone::Plain } },
-        proved,
-        format_age(holder.check_age_ms).into(),
-        Cell::yes_or_no(lang, holder.state_agrees),
-        ids::hex(&holder.disk_id).chars().take(12).collect::<String>().into(),
-    ]
+fn holder_table(holders: &[ProofHolder], lang: Lang) -> TableBuilder<'_, ProofHolder> {
+    Table::of(holders)
+        .left(Phrase("node"), |holder| &holder.name)
+        .left(Phrase("site"), |holder| &holder.site)
+        .left(Phrase("country"), |holder| &holder.country)
+        .left(Phrase("medium"), |holder| &holder.medium)
+        .left(Phrase("off-site"), |holder| Cell::yes_or_no(lang, holder.off_site))
+        .left(Phrase("state"), |holder| answer_cell(holder.answer(), lang))
+        .number(Phrase("chunks"), |holder| holder.held_chunks.to_string())
+        .number(Phrase("size"), |holder| format_size(lang, holder.held_bytes))
+        .number(Phrase("missing"), |holder| Cell::count(holder.lost_chunks + holder.awaited_chunks, Tone::Bad))
+        .number(Phrase("proved"), |holder| Cell {
+            text: format!("{}/{}", holder.proved, holder.challenged),
+            tone: if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
+        })
+        .number(Phrase("checked"), |holder| format_age(holder.check_age_ms))
+        .left(Phrase("same-state"), |holder| Cell::yes_or_no(lang, holder.state_agrees))
+        .wide(Phrase("disk"), |holder| format!("{:.12}", ids::hex(&holder.disk_id)))
 }
 
 /// Returns the lines that count the copies of each kind of object, and that say why the rule does not hold.
 fn describe_objects_and_findings(proof: &Proof, lang: Lang) -> Vec<String> {
-    let mut lines: Vec<String> = proof
-        .objects
-        .iter()
-        .map(|objects| {
-            if objects.kind == "images" && objects.objects == 0 {
-                return say!(lang, "cli-proof-without-images");
-            }
-            say!(
-                lang,
-                "cli-proof-objects",
-                kind = objects.kind,
-                objects = objects.objects,
-                copies = objects.copies_least,
-                media = objects.media_least,
-                off_site = objects.off_site_least,
-                short = objects.without_three.max(objects.without_two).max(objects.without_one)
-            )
-        })
-        .collect();
+    let counts = proof.objects.iter().map(|objects| {
+        if objects.kind == "images" && objects.objects == 0 {
+            return say!(lang, "cli-proof-without-images");
+        }
+        say!(
+            lang,
+            "cli-proof-objects",
+            kind = objects.kind,
+            objects = objects.objects,
+            copies = objects.copies_least,
+            media = objects.media_least,
+            off_site = objects.off_site_least,
+            short = objects.without_three.max(objects.without_two).max(objects.without_one)
+        )
+    });
+    let mut lines = Vec::from_iter(counts);
     let node_name = |id: u64| {
         let holder = proof.holders.iter().find(|holder| holder.node_id == id);
         holder.map_or_else(|| id.to_string(), |holder| holder.name.clone())
@@ -313,60 +301,32 @@ fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) 
     footer.extend(backups.iter().map(|copy| reader.describe_last_checks(copy)));
     footer.push(match offline {
         Some(copy) => {
-            say!(
-                lang,
-                "backup-total-loss",
-                age = format_span(loss_ms(copy)),
-                until = reader.format_time(until_ms(copy))
-            )
+            let until = reader.format_time(until_ms(copy));
+            say!(lang, "backup-total-loss", age = format_span(loss_ms(copy)), until)
         }
         None => say!(lang, "backup-total-loss-of-all"),
     });
     footer.push(format!("3-2-1: {}", lang.localize(word)));
-    Report {
-        kind: "compliance_321",
-        head: object! {
-            verdict: &str = verdict_json_key(proof.verdict()),
-            cluster: &str = proof.cluster_name.as_str(),
-            cluster_id: String = ids::format_id(&proof.cluster_id),
-            made_at: Option<String> = time::rfc3339(proof.made_ms),
-            made_by: Object = object! { node_id: u64 = proof.node_id, name: &str = &proof.node_name },
-            applied_index: u64 = proof.applied_index,
-            linearizable: bool = proof.linearizable,
-            challenge_chunks: u32 = proof.challenge_chunks,
-            check_age_max_ms: u64 = proof.check_age_ms_max,
-            took_ms: u64 = proof.took_ms,
-            objects: Vec<Object> = objects.collect(),
-            backups: Vec<Object> = backups.iter().map(copy_json).collect(),
-            offline_backup_id: Option<String> = offline.map(|copy| ids::hex(&copy.id)),
-            total_loss_ms: Option<u64> = offline.map(loss_ms),
-            findings_total: u64 = proof.findings_total,
-            findings: Vec<Object> = findings.collect(),
-        },
-        items: Items::Many("holders", proof.holders.iter().map(holder_json).collect()),
-        table: Table {
-            title: Some(proof.cluster_name.clone()),
-            footer,
-            ..Table::new(
-                vec![
-                    Column::left(Phrase("node")),
-                    Column::left(Phrase("site")),
-                    Column::left(Phrase("country")),
-                    Column::left(Phrase("medium")),
-                    Column::left(Phrase("off-site")),
-                    Column::left(Phrase("state")),
-                    Column::number(Phrase("chunks")),
-                    Column::number(Phrase("size")),
-                    Column::number(Phrase("missing")),
-                    Column::number(Phrase("proved")),
-                    Column::number(Phrase("checked")),
-                    Column::left(Phrase("same-state")),
-                    Column::left(Phrase("disk")).only_if_wide(),
-                ],
-                proof.holders.iter().map(|holder| holder_row(holder, lang)).collect(),
-            )
-        },
-    }
+    let head = object! {
+        verdict: &str = verdict_json_key(proof.verdict()),
+        cluster: &str = proof.cluster_name.as_str(),
+        cluster_id: String = ids::format_id(&proof.cluster_id),
+        made_at: Option<String> = time::rfc3339(proof.made_ms),
+        made_by: Object = object! { node_id: u64 = proof.node_id, name: &str = &proof.node_name },
+        applied_index: u64 = proof.applied_index,
+        linearizable: bool = proof.linearizable,
+        challenge_chunks: u32 = proof.challenge_chunks,
+        check_age_max_ms: u64 = proof.check_age_ms_max,
+        took_ms: u64 = proof.took_ms,
+        objects: Vec<Object> = objects.collect(),
+        backups: Vec<Object> = backups.iter().map(copy_json).collect(),
+        offline_backup_id: Option<String> = offline.map(|copy| ids::hex(&copy.id)),
+        total_loss_ms: Option<u64> = offline.map(loss_ms),
+        findings_total: u64 = proof.findings_total,
+        findings: Vec<Object> = findings.collect(),
+    };
+    let table = holder_table(&proof.holders, lang).with_footer(footer).with_title(proof.cluster_name.clone());
+    Report::many("compliance_321", "holders", proof.holders.iter().map(holder_json), table).with_head(head)
 }
 
 #[cfg(test)]

@@ -3,10 +3,11 @@
 
 use super::compliance::{answer_cell, answer_json_key, format_age, verdict_json_key, verdict_word};
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::failure::{Failure, Result, error_chain};
+use crate::output::{Cell, Column, Report, Table};
 use crate::session::{Session, ids};
 use clap::{Args, ValueEnum};
+use plantao_client::{Cluster, Error};
 use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_net::id::{Id, LabelKind};
@@ -40,7 +41,7 @@ enum CopiedDataKind {
 
 /// Resolves a patient's label. Only the public plane can do that, and only for a caller who may read patients. If the lookup
 /// fails, the id is assumed to be the hash of the label.
-async fn patient_id(text: &str, session: &Session) -> Result<Id, Failure> {
+async fn patient_id(text: &str, session: &Session) -> Result<Id> {
     let public = ids::parse_id(Phrase("patient"), LabelKind::Patient, text)?;
     if text.parse::<Id>().is_ok() {
         return Ok(public);
@@ -48,7 +49,7 @@ async fn patient_id(text: &str, session: &Session) -> Result<Id, Failure> {
     Ok(ids::resolve_patient_label(&session.cluster()?, text).await.unwrap_or(public))
 }
 
-pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let of = match (&args.image, &args.patient, args.module) {
         (Some(image), ..) => Of::ImageId(image.to_wire()),
@@ -58,28 +59,9 @@ pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Fai
     };
     let mut response = ListCopiesResponse::default();
     loop {
-        let request = ListCopiesRequest {
-            of: Some(of.clone()),
-            page_size: PAGE_ITEMS,
-            page_token: std::mem::take(&mut response.next_page_token),
-        };
-        let mut why = None;
-        let mut page = None;
-        for node in cluster.admin_nodes() {
-            match node.list_copies(request.clone()).await {
-                Ok(answer) => {
-                    page = Some(answer);
-                    break;
-                }
-                Err(error @ plantao_client::error::Error::NotFound(_)) => {
-                    return Err(Failure::NotFoundOnNode { why: error_chain(&error) });
-                }
-                Err(error) => why = Some(Failure::from(error)),
-            }
-        }
-        let Some(page) = page else {
-            return Err(why.unwrap_or(Failure::Connect { why: String::new() }));
-        };
+        let page_token = std::mem::take(&mut response.next_page_token);
+        let page =
+            fetch_page(&cluster, ListCopiesRequest { of: Some(of.clone()), page_size: PAGE_ITEMS, page_token }).await?;
         response.applied_index = page.applied_index;
         response.objects.extend(page.objects);
         response.next_page_token = page.next_page_token;
@@ -90,6 +72,19 @@ pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Fai
     let short = response.objects.iter().any(|object| object.verdict() == Verdict::DoesNotHold);
     session.print_list(&copies_report(&response, session.out.lang))?;
     Ok(if short { Exit::GoalNotMet } else { Exit::Done })
+}
+
+/// Returns the page of the first node that answers.
+async fn fetch_page(cluster: &Cluster, request: ListCopiesRequest) -> Result<ListCopiesResponse> {
+    let mut failure = Failure::Connect { why: String::new() };
+    for node in cluster.admin_nodes() {
+        match node.list_copies(request.clone()).await {
+            Ok(page) => return Ok(page),
+            Err(error @ Error::NotFound(_)) => return Err(Failure::NotFoundOnNode { why: error_chain(&error) }),
+            Err(error) => failure = error.into(),
+        }
+    }
+    Err(failure)
 }
 
 fn to_json(object: &ObjectCopies) -> Object {
@@ -142,26 +137,21 @@ fn copies_report(response: &ListCopiesResponse, lang: Lang) -> Report {
             ]
         })
     });
-    Report {
-        kind: "copies",
-        head: object! { applied_index: u64 = response.applied_index },
-        items: Items::Many("objects", response.objects.iter().map(to_json).collect()),
-        table: Table::new(
-            vec![
-                Column::left(Phrase("object")),
-                Column::left(Phrase("node")),
-                Column::left(Phrase("site")),
-                Column::left(Phrase("country")).only_if_wide(),
-                Column::left(Phrase("medium")),
-                Column::left(Phrase("off-site")),
-                Column::left(Phrase("state")),
-                Column::number(Phrase("chunks")),
-                Column::number(Phrase("checked")),
-                Column::left(Phrase("three-two-one")),
-            ],
-            rows.collect(),
-        ),
-    }
+    let head = object! { applied_index: u64 = response.applied_index };
+    let columns = vec![
+        Column::left(Phrase("object")),
+        Column::left(Phrase("node")),
+        Column::left(Phrase("site")),
+        Column::left(Phrase("country")).only_if_wide(),
+        Column::left(Phrase("medium")),
+        Column::left(Phrase("off-site")),
+        Column::left(Phrase("state")),
+        Column::number(Phrase("chunks")),
+        Column::number(Phrase("checked")),
+        Column::left(Phrase("three-two-one")),
+    ];
+    Report::many("copies", "objects", response.objects.iter().map(to_json), Table::new(columns, rows.collect()))
+        .with_head(head)
 }
 
 #[cfg(test)]

@@ -23,9 +23,10 @@ mod verify;
 pub(crate) mod view;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::{Session, ids};
 use clap::{Args, Subcommand};
+use futures_util::future::join_all;
 use plantao_client::AdminNode;
 use plantao_net::archive::{ArchiveCopy, ArchiveLocation, RecheckDepth};
 use plantao_proto::admin::v1::{self, GetArchiveRequest, GetArchiveResponse};
@@ -61,7 +62,7 @@ pub(crate) struct LocationArgs {
     place: String,
 }
 
-pub(crate) async fn run(command: BackupCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: BackupCommand, session: &Session) -> Result<Exit> {
     match command {
         BackupCommand::Status => {
             let archives = NodeArchives::fetch(session).await?;
@@ -98,10 +99,9 @@ pub(crate) struct NodeArchives {
 
 impl NodeArchives {
     /// Asks all nodes concurrently.
-    pub(crate) async fn fetch(session: &Session) -> Result<Self, Failure> {
+    pub(crate) async fn fetch(session: &Session) -> Result<Self> {
         let nodes = session.admin_cluster()?.admin_nodes().to_vec();
-        let answers =
-            futures_util::future::join_all(nodes.iter().map(|node| node.get_archive(GetArchiveRequest {}))).await;
+        let answers = join_all(nodes.iter().map(|node| node.get_archive(GetArchiveRequest {}))).await;
         let mut archives = Self { nodes: Vec::new(), silent_addresses: Vec::new() };
         let mut first_error = None;
         for (node, answer) in nodes.into_iter().zip(answers) {
@@ -126,7 +126,7 @@ impl NodeArchives {
     }
 
     /// Keeps only the node with this name or number, if `wanted` is given.
-    pub(crate) fn retain_node(mut self, wanted: Option<&str>) -> Result<Self, Failure> {
+    pub(crate) fn retain_node(mut self, wanted: Option<&str>) -> Result<Self> {
         let Some(wanted) = wanted else { return Ok(self) };
         self.nodes.retain(|(_, one)| one.node_name == wanted || one.node_id.to_string() == wanted);
         if self.nodes.is_empty() && !self.silent_addresses.is_empty() {
@@ -145,7 +145,7 @@ impl NodeArchives {
     }
 }
 
-async fn forget_copy(text: String, session: &Session) -> Result<Exit, Failure> {
+async fn forget_copy(text: String, session: &Session) -> Result<Exit> {
     let (node, archive) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
     let digits = text.replace('-', "").to_lowercase();
     let is_match = |copy: &&v1::ArchiveCopy| {
@@ -156,17 +156,13 @@ async fn forget_copy(text: String, session: &Session) -> Result<Exit, Failure> {
         [copy] => copy,
         [] => return Err(Failure::NotFound { what: Phrase("id"), text }),
         _ => {
-            return Err(Failure::AmbiguousId {
-                what: Phrase("id"),
-                text,
-                matches: matches.iter().map(|copy| ids::hex(&copy.id)).collect(),
-            });
+            let matches = matches.iter().map(|copy| ids::hex(&copy.id)).collect();
+            return Err(Failure::AmbiguousId { what: Phrase("id"), text, matches });
         }
     };
     let only_id = v1::ArchiveCopy { id: copy.id.clone(), ..v1::ArchiveCopy::default() };
-    node.note_copy(v1::NoteCopyRequest { copy: Some(only_id), forget: true })
-        .await
-        .map_err(Failure::from_admin_error)?;
+    let request = v1::NoteCopyRequest { copy: Some(only_id), forget: true };
+    node.note_copy(request).await.map_err(Failure::from_admin_error)?;
     target::RememberedDisks::load(session).forget_matching(|disk| disk.id == copy.id);
     session.print_list(&session.formatter().forget_report(copy))
 }

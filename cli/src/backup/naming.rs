@@ -1,7 +1,7 @@
 //! The name of a backup copy, which the operator writes on its disk. Two disks may alternate at the same path, and then only
 //! their names distinguish them.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::ids;
 use plantao_client::Id;
 use plantao_net::archive::BackupCopyLabel;
@@ -15,9 +15,8 @@ const LABEL_CHARS_MAX: usize = 14;
 
 /// Validates a name from the command line.
 pub(super) fn parse_copy_name(text: &str) -> Result<String, &'static str> {
-    BackupCopyLabel::is_valid_name(text.trim())
-        .then(|| text.trim().to_owned())
-        .ok_or(Phrase("cli-name-1-to-64-bytes").local())
+    let name = text.trim();
+    BackupCopyLabel::is_valid_name(name).then(|| name.to_owned()).ok_or(Phrase("cli-name-1-to-64-bytes").local())
 }
 
 /// Returns the name that messages use for a copy.
@@ -32,13 +31,13 @@ pub(super) fn choose_copy_name(
     wanted: Option<&str>,
     stored: Option<String>,
     known: &[ArchiveCopy],
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<String>> {
     let (own_record, others): (Vec<_>, Vec<_>) =
         known.iter().partition(|copy| id.is_some_and(|id| copy.id == id.to_wire()));
     let is_free = |name: &String| others.iter().all(|copy| copy.name.to_lowercase() != name.to_lowercase());
     if let Some(name) = wanted.map(str::to_owned) {
-        let why = Phrase("cli-another-copy-name").to_string();
-        return if is_free(&name) { Ok(Some(name)) } else { Err(Failure::BadValue { field: "--name", why }) };
+        let why = Phrase("cli-another-copy-name");
+        return if is_free(&name) { Ok(Some(name)) } else { Err(Failure::bad_value("--name", why)) };
     }
     let recorded = own_record.first().map(|copy| copy.name.clone()).filter(|name| !name.is_empty());
     let existing_name = recorded.or(stored.filter(is_free));

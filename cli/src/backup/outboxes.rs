@@ -1,6 +1,6 @@
 //! Puts provisional work beside the archive, where `plantao outbox import` finds it, and removes it once the archive has it.
 
-use crate::failure::Failure;
+use crate::failure::Result;
 use futures_util::future::join_all;
 use plantao_client::AdminNode;
 use plantao_messages::{Lang, say};
@@ -14,10 +14,7 @@ const NAMES_AT_ONCE: usize = 1_000;
 const REQUESTS_MAX: usize = 200_000;
 
 /// Lists the copy's outbox files whose work all of `nodes` already have. Call this before copying the archive from any of them.
-pub(super) async fn list_delivered_outbox_files(
-    place: &ArchiveLocation,
-    nodes: &[AdminNode],
-) -> Result<Vec<String>, Failure> {
+pub(super) async fn list_delivered_outbox_files(place: &ArchiveLocation, nodes: &[AdminNode]) -> Result<Vec<String>> {
     let paths = if place.is_bucket() { Default::default() } else { place.list(FOLDER).await? };
     // A deleted file may have left its checksum behind.
     let paths = BTreeSet::from_iter(paths.into_keys().chain(place.paths_with_checksum().await?));
@@ -52,7 +49,7 @@ impl OutboxBackup {
         nodes: &[AdminNode],
         delivered: &[String],
         lang: Lang,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self> {
         for name in delivered {
             place.remove_with_checksum(&format!("{FOLDER}/{name}")).await?;
         }
@@ -88,7 +85,7 @@ impl OutboxBackup {
 }
 
 /// Copies a node's outbox, and returns whether every file arrived. Parts come before their request, as in the outbox itself.
-async fn copy_node_outbox(place: &ArchiveLocation, node: &AdminNode) -> Result<bool, Failure> {
+async fn copy_node_outbox(place: &ArchiveLocation, node: &AdminNode) -> Result<bool> {
     let mut name = String::new();
     let mut is_complete = true;
     for _ in 0..REQUESTS_MAX {
@@ -97,9 +94,8 @@ async fn copy_node_outbox(place: &ArchiveLocation, node: &AdminNode) -> Result<b
             return Ok(is_complete);
         }
         for name in next.part_names.clone() {
-            is_complete &=
-                write_outbox_file(place, &node.export_outbox(ExportOutboxRequest { name }).await.unwrap_or_default())
-                    .await?;
+            let part = node.export_outbox(ExportOutboxRequest { name }).await.unwrap_or_default();
+            is_complete &= write_outbox_file(place, &part).await?;
         }
         is_complete &= write_outbox_file(place, &next).await?;
         name = next.name;
@@ -107,9 +103,7 @@ async fn copy_node_outbox(place: &ArchiveLocation, node: &AdminNode) -> Result<b
     Ok(false)
 }
 
-async fn write_outbox_file(
-    place: &ArchiveLocation,
-    ExportOutboxResponse { name, content, .. }: &ExportOutboxResponse,
-) -> Result<bool, Failure> {
+async fn write_outbox_file(place: &ArchiveLocation, file: &ExportOutboxResponse) -> Result<bool> {
+    let ExportOutboxResponse { name, content, .. } = file;
     Ok(!content.is_empty() && place.write_with_checksum(&format!("{FOLDER}/{name}"), content.clone()).await?)
 }

@@ -15,11 +15,8 @@ pub(super) struct ProgressDisplay<'a> {
 
 impl<'a> ProgressDisplay<'a> {
     pub(super) fn new(session: &Session, web_app_progress: Option<&'a watch::Sender<BackupProgress>>) -> Self {
-        Self {
-            bar: session.out.progress_bar(0, "{msg} {wide_bar} {bytes}/{total_bytes} {eta}"),
-            web_app_progress,
-            lang: session.out.lang,
-        }
+        let bar = session.out.progress_bar(0, "{msg} {wide_bar} {bytes}/{total_bytes} {eta}");
+        Self { bar, web_app_progress, lang: session.out.lang }
     }
 
     pub(super) fn show_progress(&self, step: Step, done: u64, total: u64) {

@@ -1,12 +1,12 @@
 //! `plantao backup prune`: shows which chunks a disk no longer needs, and removes them.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Items, Report, Table};
+use crate::failure::Result;
+use crate::output::{Report, Table};
 use crate::session::Session;
 use crate::time;
 use clap::Args;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, format_size, say};
 use plantao_net::archive;
 use plantao_net::archive::{ArchiveLocation, ChunkPruning, ChunkTotals, Error, RecheckDepth, UNREFERENCED_DAYS_MIN};
@@ -22,7 +22,7 @@ pub(crate) struct PruneArgs {
     yes: bool,
 }
 
-pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit> {
     let place = ArchiveLocation::open(&args.place)?;
     let lang = session.out.lang;
     let forgetting = ChunkPruning::plan(place.clone(), time::now_ms()).await?;
@@ -40,50 +40,32 @@ pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Fail
             return Err(Error::Damaged { path }.into());
         }
     }
-    session.out.print_report(&prune_report(lang, &args.place, totals, is_removed))?;
-    Ok(Exit::Done)
+    session.print_result(&prune_report(lang, &args.place, totals, is_removed))
 }
 
 fn describe_kept_chunks(lang: Lang, ChunkTotals { referenced: named, waiting, .. }: ChunkTotals) -> Vec<String> {
+    let size = format_size(lang, waiting.bytes);
     vec![
         say!(lang, "backup-chunks-in-use", chunks = named.chunks, size = format_size(lang, named.bytes)),
-        say!(
-            lang,
-            "backup-chunks-waiting",
-            chunks = waiting.chunks,
-            size = format_size(lang, waiting.bytes),
-            days = UNREFERENCED_DAYS_MIN
-        ),
+        say!(lang, "backup-chunks-waiting", chunks = waiting.chunks, size, days = UNREFERENCED_DAYS_MIN),
     ]
 }
 
 fn prune_preview_lines(lang: Lang, totals: ChunkTotals) -> Vec<String> {
     let mut lines = describe_kept_chunks(lang, totals);
-    lines.push(say!(
-        lang,
-        "backup-chunks-dead",
-        chunks = totals.deletable.chunks,
-        size = format_size(lang, totals.deletable.bytes)
-    ));
+    let size = format_size(lang, totals.deletable.bytes);
+    lines.push(say!(lang, "backup-chunks-dead", chunks = totals.deletable.chunks, size));
     lines.extend((totals.deletable.bytes > totals.referenced.bytes).then(|| say!(lang, "backup-most-chunks-dead")));
     lines
 }
 
 pub(crate) fn prune_report(lang: Lang, place: &str, totals: ChunkTotals, is_removed: bool) -> Report {
-    let footer = match is_removed {
-        true => [
-            describe_kept_chunks(lang, totals),
-            vec![say!(
-                lang,
-                "backup-chunks-removed",
-                chunks = totals.deletable.chunks,
-                size = format_size(lang, totals.deletable.bytes)
-            )],
-        ]
-        .concat(),
-        false => [prune_preview_lines(lang, totals), vec![say!(lang, "backup-no-chunk-removed")]].concat(),
-    };
     let ChunkTotals { referenced: named, waiting, deletable: dead } = totals;
+    let mut footer = if is_removed { describe_kept_chunks(lang, totals) } else { prune_preview_lines(lang, totals) };
+    footer.push(match is_removed {
+        true => say!(lang, "backup-chunks-removed", chunks = dead.chunks, size = format_size(lang, dead.bytes)),
+        false => say!(lang, "backup-no-chunk-removed"),
+    });
     let value = object! {
         place: &str = place,
         removed: bool = is_removed,
@@ -94,10 +76,6 @@ pub(crate) fn prune_report(lang: Lang, place: &str, totals: ChunkTotals, is_remo
         dead_chunks: u64 = dead.chunks,
         dead_bytes: u64 = dead.bytes,
     };
-    Report {
-        kind: "archive_prune",
-        head: Object::default(),
-        items: Items::One("prune", value),
-        table: Table { footer, ..Table::from_fields(lang, vec![(Phrase("backup-place"), place.into())]) },
-    }
+    let table = Table::from_fields(lang, vec![(Phrase("backup-place"), place.into())]).with_footer(footer);
+    Report::one("archive_prune", "prune", value, table)
 }

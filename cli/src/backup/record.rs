@@ -1,13 +1,14 @@
 //! Records the results of backups and checks in the cluster.
 
 use super::identity::{self, LocationIdentity};
-use crate::failure::Failure;
+use super::target::unrecorded_copy_at;
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use crate::time;
 use plantao_client::AdminNode;
-use plantao_messages::say;
 use plantao_net::archive::{ArchiveLocation, Error, is_bucket_url};
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind};
+use plantao_text::text;
 
 /// A copy that was recorded below format level 5 has no kind. This suffix of its path marks a folder.
 const FOLDER_MARK: &str = "/.";
@@ -23,7 +24,7 @@ pub(super) fn infer_copy_kind(copy: &mut ArchiveCopy) {
 }
 
 /// Records that the copy is up to date.
-pub(super) async fn record_backup(node: &AdminNode, copy: &ArchiveCopy) -> Result<(), Failure> {
+pub(super) async fn record_backup(node: &AdminNode, copy: &ArchiveCopy) -> Result<()> {
     let request = v1::NoteCopyRequest { copy: Some(copy.clone()), forget: false };
     node.note_copy(request).await.map(drop).map_err(Failure::from_admin_error)
 }
@@ -52,7 +53,7 @@ pub(super) async fn record_passed_check(
         failure_code: 0,
     };
     if node.note_copy_event(request).await.is_err() && event != v1::CopyEvent::Read {
-        session.out.print_stderr(&say!(session.out.lang, "backup-trial-not-noted"));
+        session.warn(text!("backup-trial-not-noted"));
     }
 }
 
@@ -66,9 +67,7 @@ pub(super) async fn record_intact_copy(
     let Ok(archives) = super::NodeArchives::fetch(session).await else { return };
     let (node, archive) = archives.most_up_to_date_unit();
     // The check of a clone says nothing about its original.
-    let identity =
-        identity::identify_location(place, &super::target::unrecorded_copy_at(&place.to_string()), &archive.copies)
-            .await;
+    let identity = identity::identify_location(place, &unrecorded_copy_at(&place.to_string()), &archive.copies).await;
     let is_this = |copy: &&ArchiveCopy| matches!(identity, Ok(LocationIdentity::Same(id)) if id.to_wire() == copy.id);
     if let Some(copy) = archive.copies.iter().find(is_this).filter(|_| archive.has_leader) {
         let repaired_files = 0;
@@ -80,13 +79,8 @@ pub(super) async fn record_intact_copy(
 pub(super) async fn record_damage(place: &ArchiveLocation, failure: &Failure, session: &Session) {
     let Ok(archives) = super::NodeArchives::fetch(session).await else { return };
     let (node, archive) = archives.most_up_to_date_unit();
-    for copy in identity::recorded_copies_of_medium(
-        place,
-        &super::target::unrecorded_copy_at(&place.to_string()),
-        &archive.copies,
-    )
-    .await
-    {
+    let target = unrecorded_copy_at(&place.to_string());
+    for copy in identity::recorded_copies_of_medium(place, &target, &archive.copies).await {
         record_failure(std::slice::from_ref(&node), copy, failure, session).await;
     }
 }
@@ -112,7 +106,7 @@ pub(super) async fn record_failure(nodes: &[AdminNode], copy: &ArchiveCopy, fail
     }
     // With JSON output, a program expects the error to be the only line.
     if !session.out.format.is_json() {
-        session.out.print_stderr(&say!(session.out.lang, "backup-failure-not-noted"));
+        session.warn(text!("backup-failure-not-noted"));
     }
 }
 

@@ -7,19 +7,19 @@
 
 use super::NodeArchives;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::Args;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::AdminNode;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_net::archive;
 use plantao_net::archive::{ArchiveLocation, ArchiveSource as _, SeriesListing, chunk_path};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{GiveUpChunksRequest, ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::collections::HashSet;
 
 /// Chunks in flight: one chunk is read while the node syncs the others.
@@ -48,7 +48,7 @@ pub(crate) struct RestoredChunks {
     pub(crate) is_loss_accepted: bool,
 }
 
-pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Exit> {
     let places = args.places.iter().map(|name| ArchiveLocation::open(name)).collect::<Result<Vec<_>, _>>()?;
     let mut nodes = NodeArchives::fetch(session).await?.retain_node(args.node.as_deref())?.nodes;
     nodes.sort_by_key(|(_, one)| (!one.unsealed, std::cmp::Reverse(one.image_backlog_bytes), one.node_id));
@@ -57,10 +57,8 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
         check_copy_of_this_cluster(place, &about.first_network_key).await?;
     }
     let (chunks, booked) = fetch_missing_chunks(&node).await?;
-    let bar = session.out.progress_bar(
-        chunks.iter().map(|chunk| u64::from(chunk.bytes)).sum(),
-        "{wide_bar} {bytes}/{total_bytes} {eta}",
-    );
+    let total_bytes = chunks.iter().map(|chunk| u64::from(chunk.bytes)).sum();
+    let bar = session.out.progress_bar(total_bytes, "{wide_bar} {bytes}/{total_bytes} {eta}");
     let mut sent = stream::iter(&chunks).map(|chunk| send_chunk(&node, &places, chunk)).buffered(CHUNKS_AT_ONCE);
     let mut restored = RestoredChunks { is_loss_accepted: args.accept_loss, ..RestoredChunks::default() };
     let mut lost = Vec::new();
@@ -72,7 +70,7 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
         restored.missing = lost.len() as u64;
         bar.set_position(restored.bytes);
         if restored.chunks == booked && restored.missing == 0 {
-            bar.suspend(|| session.out.print_translated_note(&say!(session.out.lang, "backup-booked-images-here")));
+            bar.suspend(|| session.note(text!("backup-booked-images-here")));
         }
     }
     bar.finish_and_clear();
@@ -94,19 +92,15 @@ async fn check_copy_of_this_cluster(place: &ArchiveLocation, first_key: &str) ->
     }
     // A node that is still preparing its archive names no key.
     let is_foreign = |key: String| !first_key.is_empty() && key != first_key;
-    if SeriesListing::read_from(place)
-        .await?
-        .catalogs
-        .iter()
-        .any(|catalog| is_foreign(catalog.head.original_cluster_key().to_string()))
-    {
+    let catalogs = SeriesListing::read_from(place).await?.catalogs;
+    if catalogs.iter().any(|catalog| is_foreign(catalog.head.original_cluster_key().to_string())) {
         return Err(archive::Error::Foreign { location: place.to_string() });
     }
     Ok(())
 }
 
 /// Returns the distinct missing chunks, the most urgent first, and how many of them belong to booked patients.
-async fn fetch_missing_chunks(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> {
+async fn fetch_missing_chunks(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64)> {
     let mut chunks = Vec::new();
     let mut booked = 0;
     let mut seen = HashSet::new();
@@ -125,11 +119,7 @@ async fn fetch_missing_chunks(node: &AdminNode) -> Result<(Vec<MissingChunk>, u6
 }
 
 /// Sends a chunk to the node, and returns its size, or `None` if no location has the chunk intact.
-async fn send_chunk(
-    node: &AdminNode,
-    places: &[ArchiveLocation],
-    chunk: &MissingChunk,
-) -> Result<Option<u64>, Failure> {
+async fn send_chunk(node: &AdminNode, places: &[ArchiveLocation], chunk: &MissingChunk) -> Result<Option<u64>> {
     let id =
         chunk.id[..].try_into().map_err(|_| plantao_client::Error::Protocol(Phrase("cli-id-wrong-length").local()))?;
     for place in places {
@@ -152,13 +142,7 @@ pub(crate) fn restore_report(lang: Lang, node: &str, place: &str, restored: Rest
     };
     let mut footer = vec![say!(lang, "backup-images-returned", chunks, bytes)];
     footer.extend(verdict.lines().map(str::to_owned));
-    Report {
-        kind: "archive_images",
-        head: Object::default(),
-        items: Items::One(
-            "images",
-            object! { node: &str = node, chunks: u64 = chunks, bytes: u64 = bytes, missing_chunks: u64 = missing },
-        ),
-        table: Table { footer, ..Table::from_fields(lang, vec![(Phrase("node"), node.into())]) },
-    }
+    let item = object! { node: &str = node, chunks: u64 = chunks, bytes: u64 = bytes, missing_chunks: u64 = missing };
+    let table = Table::from_fields(lang, vec![(Phrase("node"), node.into())]).with_footer(footer);
+    Report::one("archive_images", "images", item, table)
 }

@@ -6,10 +6,9 @@
 
 use super::progress::ProgressDisplay;
 use super::timelines::{RestorableTimeline, timeline_summaries};
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use plantao_client::AdminNode;
-use plantao_messages::say;
 use plantao_net::archive::{
     ArchiveCopy, ArchiveHead, ArchiveLocation, BackupProgress, Catalog, CopyVerification, Error, OtherTimelinePolicy,
     Timeline,
@@ -45,18 +44,18 @@ pub(super) async fn copy_from_any_node(
     copy: &mut ArchiveCopy,
     mut nodes: Vec<(AdminNode, GetArchiveResponse)>,
     others: OtherTimelinePolicy,
-    progress_display: &ProgressDisplay<'_>,
+    display: &ProgressDisplay<'_>,
     session: &Session,
-) -> Result<BackupResult, Failure> {
+) -> Result<BackupResult> {
     let last = copy.newest_catalog().map(|catalog| catalog.head.grant.node);
     nodes.sort_by_key(|(_, one)| (!one.has_leader, Some(one.node_id) != last, !one.unsealed));
-    let mut run = ArchiveTransfer { copy, others, progress_display, session };
+    let mut run = ArchiveTransfer { copy, others, display, session };
     let mut first_error = None;
     for (nth, (node, archive)) in nodes.iter().enumerate() {
         match run.copy_with_retries(node, archive).await {
             Ok(Some((catalog, progress))) => {
-                let backup_result = BackupResult { node: node.clone(), catalog, progress, remarks: Vec::new() };
-                return Ok(run.fill_gaps(backup_result, &nodes[nth + 1..]).await?);
+                let backup = BackupResult { node: node.clone(), catalog, progress, remarks: Vec::new() };
+                return Ok(run.fill_gaps(backup, &nodes[nth + 1..]).await?);
             }
             Ok(None) => {}
             Err(error) if is_node_specific(&error) => first_error = first_error.or(Some(error)),
@@ -90,10 +89,13 @@ fn may_cover_gap(archive: &GetArchiveResponse, gap: &v1::ArchivePeriod) -> bool 
     archive.periods.iter().any(|period| period.from_ms < gap.to_ms && overlaps(period))
 }
 
+/// The catalog and the progress of one node's transfer. `None` if the node's archive does not follow its log.
+type NodeTransfer = Option<(Catalog, BackupProgress)>;
+
 struct ArchiveTransfer<'a> {
     copy: &'a mut ArchiveCopy,
     others: OtherTimelinePolicy,
-    progress_display: &'a ProgressDisplay<'a>,
+    display: &'a ProgressDisplay<'a>,
     session: &'a Session,
 }
 
@@ -101,7 +103,7 @@ impl ArchiveTransfer<'_> {
     /// Fills gaps from other nodes. A node has no archived entries from before it joined, or from a time when it was far behind.
     async fn fill_gaps(
         &mut self,
-        mut backup_result: BackupResult,
+        mut backup: BackupResult,
         nodes: &[(AdminNode, GetArchiveResponse)],
     ) -> Result<BackupResult, Error> {
         // The first node has determined which timeline the copy holds.
@@ -110,11 +112,10 @@ impl ArchiveTransfer<'_> {
         for (node, archive) in nodes {
             let (timeline, damaged) = match &verification {
                 Some(verification) => verification,
-                None => &*verification.insert(restorable_timeline(
-                    self.copy.location(),
-                    self.copy.verify_copy().await?,
-                    &backup_result.catalog,
-                )?),
+                None => {
+                    let files = self.copy.verify_copy().await?;
+                    &*verification.insert(restorable_timeline(self.copy.location(), files, &backup.catalog)?)
+                }
             };
             let fills_a_gap = timeline.gaps.iter().any(|gap| may_cover_gap(archive, gap));
             let has_damage = damaged.iter().any(|path| path.starts_with(&format!("archive/node-{}-", archive.node_id)));
@@ -123,9 +124,9 @@ impl ArchiveTransfer<'_> {
             }
             match self.copy_with_retries(node, archive).await {
                 Ok(Some((catalog, progress))) => {
-                    (backup_result.catalog, backup_result.progress, verification) = (catalog, progress, None);
+                    (backup.catalog, backup.progress, verification) = (catalog, progress, None);
                     let filled = text!("backup-filled", node = archive.node_name);
-                    backup_result.remarks.extend(fills_a_gap.then(|| self.session.out.lang.say(filled)));
+                    backup.remarks.extend(fills_a_gap.then(|| self.session.out.lang.say(filled)));
                 }
                 // The report names what is still missing.
                 Ok(None) | Err(Error::OtherTimeline { .. }) => {}
@@ -133,41 +134,35 @@ impl ArchiveTransfer<'_> {
                 Err(error) => return Err(error),
             }
         }
-        Ok(backup_result)
+        Ok(backup)
     }
 
     async fn copy_with_retries(
         &mut self,
         node: &AdminNode,
         archive: &GetArchiveResponse,
-    ) -> Result<Option<(Catalog, BackupProgress)>, Error> {
+    ) -> Result<NodeTransfer, Error> {
         let first = self.copy_from_node(node, archive).await;
-        let must_retry =
-            |backup_result: &Result<_, Error>| matches!(backup_result, Err(Error::Damaged { .. } | Error::Node(_)));
+        let must_retry = |backup: &Result<_, Error>| matches!(backup, Err(Error::Damaged { .. } | Error::Node(_)));
         if !must_retry(&first) {
             return first;
         }
         for _ in 1..TRIES_PER_NODE {
-            let backup_result = self.copy_from_node(node, archive).await;
-            if !must_retry(&backup_result) {
-                return backup_result;
+            let backup = self.copy_from_node(node, archive).await;
+            if !must_retry(&backup) {
+                return backup;
             }
         }
         first
     }
 
     /// Copies one node's archive. Returns `None` if that archive does not follow the node's log.
-    async fn copy_from_node(
-        &mut self,
-        node: &AdminNode,
-        archive: &GetArchiveResponse,
-    ) -> Result<Option<(Catalog, BackupProgress)>, Error> {
+    async fn copy_from_node(&mut self, node: &AdminNode, archive: &GetArchiveResponse) -> Result<NodeTransfer, Error> {
         let Some(flushed) = flush_node_archive(node, &archive.node_name, self.session).await? else { return Ok(None) };
         let catalog = Catalog::load(node, &flushed.series, &flushed.head).await?;
         self.copy.check_same_timeline(&catalog, self.others)?;
-        let (progress_display, total) = (self.progress_display, archive.bytes + archive.image_bytes);
-        let on_progress =
-            |progress: BackupProgress| progress_display.show_progress(Step::Copying, progress.held_bytes, total);
+        let (display, total) = (self.display, archive.bytes + archive.image_bytes);
+        let on_progress = |progress: BackupProgress| display.show_progress(Step::Copying, progress.held_bytes, total);
         self.copy.add_files(&catalog, node, &on_progress).await?;
         // The chunks are listed after the head was written, so they include every image that the head's rows refer to.
         let mut request = v1::ListImageChunksRequest::default();
@@ -175,11 +170,8 @@ impl ArchiveTransfer<'_> {
         let mut named = BTreeSet::new();
         loop {
             let page = node.list_image_chunks(request).await?;
-            named.extend(
-                [&page.chunk_ids, &page.lost_chunk_ids, &page.backup_chunk_ids]
-                    .into_iter()
-                    .flat_map(|ids| chunk_ids(ids)),
-            );
+            let listed = [&page.chunk_ids, &page.lost_chunk_ids, &page.backup_chunk_ids];
+            named.extend(listed.into_iter().flat_map(|ids| chunk_ids(ids)));
             self.copy.add_chunks(&chunk_ids(&page.chunk_ids), node, &on_progress).await?;
             self.copy.add_lost_chunks(&chunk_ids(&page.lost_chunk_ids), node).await?;
             of_backups.extend(chunk_ids(&page.backup_chunk_ids));
@@ -189,13 +181,10 @@ impl ArchiveTransfer<'_> {
             request = v1::ListImageChunksRequest { page_token: page.next_page_token };
         }
         let total = total + of_backups.len() as u64 * CHUNK_BYTES;
-        let on_progress =
-            |progress: BackupProgress| progress_display.show_progress(Step::Copying, progress.held_bytes, total);
+        let on_progress = |progress: BackupProgress| display.show_progress(Step::Copying, progress.held_bytes, total);
         self.copy.add_chunks_after_head(&catalog, &of_backups, node, &on_progress).await?;
-        let progress = self
-            .copy
-            .commit(&catalog, &|done, total| progress_display.show_progress(Step::ReadingBack, done, total))
-            .await?;
+        let on_read_back = |done, total| display.show_progress(Step::ReadingBack, done, total);
+        let progress = self.copy.commit(&catalog, &on_read_back).await?;
         self.copy.record_unreferenced_chunks(&named, crate::time::now_ms()).await?;
         if self.others == OtherTimelinePolicy::SetAside {
             self.copy.set_other_timelines_aside(&catalog).await?;
@@ -237,8 +226,8 @@ async fn flush_node_archive(
         if flushed.complete || !matches!(flushed.state(), ArchiveState::Starting | ArchiveState::Running) {
             return Ok(flushed.complete.then_some(flushed));
         }
-        if nth == 0 && !session.out.quiet {
-            session.out.print_stderr(&say!(session.out.lang, "backup-preparing", node = name));
+        if nth == 0 {
+            session.note(text!("backup-preparing", node = name));
         }
         tokio::time::sleep(FLUSH_PAUSE).await;
     }

@@ -3,7 +3,7 @@
 //! A mount point without its disk is an ordinary folder, so only a record of the disk can distinguish the two.
 //! The cluster keeps that record. This computer keeps its own for the disks that the cluster could not record.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::{Session, context, ids};
 use plantao_client::Id;
 use plantao_net::archive::{COPY_ID_FILE, Error, enclosing_copy_folder, is_bucket_url};
@@ -42,7 +42,7 @@ pub(super) fn unrecorded_copy_at(name: &str) -> ArchiveCopy {
 }
 
 /// Refuses to create a copy inside another copy. A nested copy that already exists can still be updated.
-pub(super) fn check_copy_not_nested(target: &ArchiveCopy) -> Result<(), Failure> {
+pub(super) fn check_copy_not_nested(target: &ArchiveCopy) -> Result<()> {
     let path = Path::new(&target.place);
     match enclosing_copy_folder(path) {
         Some(folder) if target.kind() != CopyKind::Bucket && read_copy_id(path).is_none() => {
@@ -53,7 +53,7 @@ pub(super) fn check_copy_not_nested(target: &ArchiveCopy) -> Result<(), Failure>
 }
 
 /// Refuses a location where a disk is expected but not mounted.
-pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy]) -> Result<(), Failure> {
+pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy]) -> Result<()> {
     if target.kind() == CopyKind::Bucket {
         return Ok(());
     }

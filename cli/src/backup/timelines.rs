@@ -39,12 +39,8 @@ impl RestorableTimeline {
     /// Returns the sentences about gaps and other timelines.
     pub(super) fn describe_gaps_and_timelines(&self, reader: &Formatter<'_>) -> Vec<String> {
         let gaps = self.gaps.iter().map(|gap| {
-            say!(
-                reader.lang,
-                "backup-gap-line",
-                from = &reader.format_time(gap.from_ms),
-                to = &reader.format_time(gap.to_ms)
-            )
+            let [from, to] = [gap.from_ms, gap.to_ms].map(|ms| reader.format_time(ms));
+            say!(reader.lang, "backup-gap-line", from, to)
         });
         let others = timeline_summaries(text!("backup-others"), &self.others, reader);
         self.remarks.iter().cloned().chain(gaps).chain(others).collect()
@@ -73,9 +69,8 @@ impl RestorableTimeline {
     pub(super) fn add_to_report(&self, mut report: Report, reader: &Formatter<'_>) -> Report {
         report.head.extend(object! { restore: Object = self.to_json() });
         // Shown only while the copy holds the parent timeline, because only then can a rehearsal hide the clinic's own data.
-        let origin = self
-            .describe_restore_origin(reader)
-            .filter(|_| self.origin.is_some_and(|(_, before_ms)| before_ms.is_some()));
+        let holds_parent = self.origin.is_some_and(|(_, before_ms)| before_ms.is_some());
+        let origin = self.describe_restore_origin(reader).filter(|_| holds_parent);
         report.table.footer.splice(..0, self.describe_gaps_and_timelines(reader).into_iter().chain(origin));
         report
     }

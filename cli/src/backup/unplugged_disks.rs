@@ -43,19 +43,15 @@ impl ObservedDisks {
 
     /// Ignores errors: without this file a disk does not count as offline, which is safe.
     fn save(&self) {
-        let _ = (
-            self.file.parent().map(fs::create_dir_all),
-            fs::write(&self.file, plantao_json::Object::new(&self.seen).to_string()),
-        );
+        let _ = self.file.parent().map(fs::create_dir_all);
+        let _ = fs::write(&self.file, plantao_json::Object::new(&self.seen).to_string());
     }
 }
 
 /// Remembers the device of a disk whose backup has just been recorded.
 pub(super) fn remember_disk(copy: &ArchiveCopy, session: &Session) {
-    let Some((mut disks, device)) = ObservedDisks::load(session).zip(Volume::containing(Path::new(&copy.place)).device)
-    else {
-        return;
-    };
+    let Some(mut disks) = ObservedDisks::load(session) else { return };
+    let Some(device) = Volume::containing(Path::new(&copy.place)).device else { return };
     let seen = LastSeenDiskState { fingerprint: device.fingerprint(), connection: copy.connection, is_here: true };
     disks.seen.insert(ids::hex(&copy.id), seen);
     disks.save();

@@ -7,15 +7,16 @@ use super::timelines::{RestorableTimeline, timeline_summaries};
 use super::view::periods_json;
 use super::{LocationArgs, naming, record, timelines};
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Formatter, Items, Report};
+use crate::failure::{Failure, Result};
+use crate::output::{Formatter, Report};
 use crate::session::Session;
 use clap::Args;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::archive;
 use plantao_net::archive::{
-    ArchiveLocation, BackupCopyLabel, CopyVerification, RecheckDepth, Timeline, TimelineChoiceError, UnsuitableLocation,
+    ArchiveLocation, BackupCopyLabel, CopyVerification, Error, RecheckDepth, Timeline, TimelineChoiceError,
+    UnsuitableLocation,
 };
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::CopyEvent;
@@ -70,28 +71,21 @@ pub(super) struct CopyMetadata {
 }
 
 impl CopyMetadata {
-    async fn load(place: &ArchiveLocation) -> Result<Self, Failure> {
-        Ok(Self {
-            id: place.copy_id().await?,
-            label: place.label().await?,
-            waiting_requests: place.count_outbox_requests().await?,
-        })
+    async fn load(place: &ArchiveLocation) -> Result<Self> {
+        let id = place.copy_id().await?;
+        Ok(Self { id, label: place.label().await?, waiting_requests: place.count_outbox_requests().await? })
     }
 }
 
-pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit> {
     let place = ArchiveLocation::open(&args.copy.place)?;
     let began_ms = crate::time::now_ms();
     let verification = verify_files(&place, RecheckDepth::Content, session).await;
     match &verification {
-        Err(
-            failure @ Failure::Archive(archive::Error::UnsuitableLocation {
-                why: UnsuitableLocation::ColdStorage, ..
-            }),
-        ) => {
-            Box::pin(record::record_damage(&place, failure, session)).await;
+        Err(failure @ Failure::Archive(Error::UnsuitableLocation { why: UnsuitableLocation::ColdStorage, .. })) => {
+            Box::pin(record::record_damage(&place, failure, session)).await
         }
-        Err(Failure::Archive(archive::Error::Empty { .. })) => {
+        Err(Failure::Archive(Error::Empty { .. })) => {
             Box::pin(record::record_damage(&place, &record::damage_failure(), session)).await
         }
         Err(failure) if failure.exit() != Exit::Integrity => {}
@@ -111,13 +105,8 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Fai
     };
     // Only the default timeline is the cluster's, so the replay of another timeline is no trial restore.
     let is_trial = matches!(depth, CheckDepth::Replayed(_)) && args.history.is_none();
-    let check = CopyCheck {
-        place: place.to_string(),
-        verification: &verification,
-        chosen,
-        depth,
-        metadata: CopyMetadata::load(&place).await?,
-    };
+    let metadata = CopyMetadata::load(&place).await?;
+    let check = CopyCheck { place: place.to_string(), verification: &verification, chosen, depth, metadata };
     let exit = check.print_report(session)?;
     if exit == Exit::Done {
         let event = if is_trial { CopyEvent::TriedWithKey } else { CopyEvent::Read };
@@ -127,24 +116,15 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Fai
 }
 
 /// Checks names and lengths only.
-pub(super) async fn check_before_unplugging(place: &ArchiveLocation, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn check_before_unplugging(place: &ArchiveLocation, session: &Session) -> Result<Exit> {
     let verification = verify_files(place, RecheckDepth::Names, session).await?;
     let chosen = verification.timelines.choose(None).ok();
-    CopyCheck {
-        place: place.to_string(),
-        verification: &verification,
-        chosen,
-        depth: CheckDepth::Names,
-        metadata: CopyMetadata::load(place).await?,
-    }
-    .print_report(session)
+    let metadata = CopyMetadata::load(place).await?;
+    let depth = CheckDepth::Names;
+    CopyCheck { place: place.to_string(), verification: &verification, chosen, depth, metadata }.print_report(session)
 }
 
-async fn verify_files(
-    place: &ArchiveLocation,
-    recheck: RecheckDepth,
-    session: &Session,
-) -> Result<CopyVerification, Failure> {
+async fn verify_files(place: &ArchiveLocation, recheck: RecheckDepth, session: &Session) -> Result<CopyVerification> {
     let bar = session.out.progress_bar(0, "{wide_bar} {pos}/{len} {eta}");
     let on_file = |done, total| {
         bar.set_length(total);
@@ -162,7 +142,7 @@ async fn replay_with_plantaod(
     recovery_key: Option<&Path>,
     timeline: &Timeline,
     lang: Lang,
-) -> Result<CheckDepth, Failure> {
+) -> Result<CheckDepth> {
     // If the CLI was called by a path, `plantaod` is beside it. Otherwise both are on the search path.
     let cli_path = std::env::args_os().next().map(PathBuf::from).filter(|cli_path| cli_path.components().count() > 1);
     let plantaod_path = cli_path.map(|cli_path| cli_path.with_file_name("plantaod")).filter(|path| path.exists());
@@ -185,7 +165,7 @@ async fn replay_with_plantaod(
 }
 
 impl CopyCheck<'_> {
-    fn print_report(&self, session: &Session) -> Result<Exit, Failure> {
+    fn print_report(&self, session: &Session) -> Result<Exit> {
         let reader = session.formatter();
         let mut report = self.report(&reader);
         reader.adapt_footer_to_location(&mut report, &super::target::unrecorded_copy_at(&self.place));
@@ -231,14 +211,12 @@ impl CopyCheck<'_> {
             outbox_requests: usize = *waiting_requests,
         };
         let footer = self.footer(timeline.as_ref(), reader);
-        let mut table = reader.period_table(&self.place, held, Phrase("cluster"), grant.cluster.clone(), footer);
+        let mut table =
+            reader.period_table(&self.place, held, (Phrase("cluster"), grant.cluster.clone())).with_footer(footer);
         let name = label.name.as_ref().zip(*id).map(|(name, id)| naming::display_name(name, id.as_bytes()));
-        reader.add_copy_label_rows(
-            &mut table,
-            name,
-            reader.recovery_key_name(recovery_key, label.recovery_keys.get(&recovery_key).copied().unwrap_or(0)),
-        );
-        Report { kind: "archive_check", head: Object::default(), items: Items::One("check", value), table }
+        let made_ms = label.recovery_keys.get(&recovery_key).copied().unwrap_or(0);
+        reader.add_copy_label_rows(&mut table, name, reader.recovery_key_name(recovery_key, made_ms));
+        Report::one("archive_check", "check", value, table)
     }
 
     fn footer(&self, timeline: Option<&RestorableTimeline>, reader: &Formatter<'_>) -> Vec<String> {
@@ -273,9 +251,7 @@ impl CopyCheck<'_> {
         lines.extend((waiting > 0).then(|| say!(lang, "backup-outbox-left", count = waiting, place)));
         match &self.depth {
             CheckDepth::Content if is_whole && timeline.is_some() => {
-                lines.extend(
-                    [text!("backup-without-paper"), text!("backup-replay-next", place)].map(|one| lang.say(one)),
-                );
+                lines.extend([say!(lang, "backup-without-paper"), say!(lang, "backup-replay-next", place)]);
             }
             CheckDepth::Replayed(replay_json) => {
                 lines.push(say!(lang, "backup-replayed", counts = &format_counts(&replay_json["counts"], lang)));

@@ -1,7 +1,7 @@
 //! Archives and copies as tables and as JSON.
 
 use super::naming;
-use crate::output::{Cell, Column, Formatter, Items, Report, StateLabels, Table, Tone};
+use crate::output::{Cell, Column, Formatter, Report, StateLabels, Table, Tone};
 use crate::session::ids;
 use crate::time::{rfc3339, rfc3339_if_set};
 use plantao_json::{Object, object};
@@ -16,31 +16,22 @@ use std::collections::BTreeSet;
 impl Formatter<'_> {
     /// Adds the name of a copy and of its recovery key to a report's table.
     pub(super) fn add_copy_label_rows(&self, table: &mut Table, name: Option<String>, recovery_key: String) {
-        let pairs = name
-            .map(|name| (Phrase("name"), name.into()))
-            .into_iter()
-            .chain([(Phrase("erasure-paper"), recovery_key.into())]);
+        let name = name.map(|name| (Phrase("name"), name.into()));
+        let pairs = name.into_iter().chain([(Phrase("erasure-paper"), recovery_key.into())]);
         table.rows.splice(1..1, Table::from_fields(self.lang, pairs.collect()).rows);
     }
 
     pub(super) fn status_report(&self, nodes: &[&GetArchiveResponse], silent: &[String]) -> Report {
         let (mut rows, mut values, mut footer) = (Vec::new(), Vec::new(), Vec::new());
         for node in nodes {
-            let StateLabels { json_key: key, phrase: word, tone } = archive_state_labels(node.state());
-            let state = Cell { text: self.lang.localize(word).to_owned(), tone };
-            rows.push(self.archive_row(
-                &node.node_name,
-                node.node_id.to_string(),
-                state,
-                &node.periods,
-                node.bytes,
-                node.now_ms,
-            ));
+            let labels = archive_state_labels(node.state());
+            let about = [node.node_name.as_str().into(), node.node_id.to_string().into(), labels.cell(self.lang)];
+            rows.push(self.archive_row(about, &node.periods, node.bytes, node.now_ms));
             values.push(Object::new(&CopyJson {
                 medium: "node",
                 id: node.node_id.to_string(),
                 place: &node.node_name,
-                state: key,
+                state: labels.json_key,
                 periods: periods_json(&node.periods),
                 bytes: node.bytes,
                 seen_at: rfc3339(node.now_ms),
@@ -51,18 +42,17 @@ impl Formatter<'_> {
             footer.extend(self.node_remarks(node, nodes));
         }
         for address in silent {
-            let state = Cell { text: self.lang.localize(Phrase("state-silent")).to_owned(), tone: Tone::Bad };
-            rows.push(self.archive_row(address, String::new(), state, &[], 0, 0));
+            let state = Cell::phrase(self.lang, Phrase("state-silent"), Tone::Bad);
+            rows.push(self.archive_row([address.into(), "".into(), state], &[], 0, 0));
         }
         let best = nodes.iter().max_by_key(|node| node.applied_index);
         let (copies, now_ms) = best.map_or((&[][..], 0), |node| (&node.copies, node.now_ms));
         for copy in copies {
-            let StateLabels { phrase: word, tone, .. } = copy_state_labels(copy);
-            let state = Cell { text: self.lang.localize(word).to_owned(), tone };
-            let id = ids::hex(&copy.id).chars().take(8).collect();
+            let state = copy_state_labels(copy).cell(self.lang);
+            let id = format!("{:.8}", ids::hex(&copy.id));
             let place =
                 if copy.name.is_empty() { copy.place.clone() } else { format!("{}: {}", copy.name, copy.place) };
-            rows.push(self.archive_row(&place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
+            rows.push(self.archive_row([place.into(), id.into(), state], copy.period.as_slice(), copy.bytes, now_ms));
             values.push(copy_json(copy));
         }
         footer.extend(copies.iter().map(|copy| self.describe_last_checks(copy)));
@@ -71,48 +61,28 @@ impl Formatter<'_> {
         let words = [Phrase("backup-place"), Phrase("id"), Phrase("state"), Phrase("valid-from"), Phrase("until")];
         let columns =
             words.map(Column::left).into_iter().chain([Phrase("backup-age"), Phrase("size")].map(Column::number));
-        Report {
-            kind: "archive_status",
-            head: object! { network_key: Option<&String> = key, silent: &[String] = silent },
-            items: Items::Many("copies", values),
-            table: Table { footer, ..Table::new(columns.collect(), rows) },
-        }
+        let head = object! { network_key: Option<&String> = key, silent: &[String] = silent };
+        let table = Table::new(columns.collect(), rows).with_footer(footer);
+        Report::many("archive_status", "copies", values, table).with_head(head)
     }
 
     /// Says when a copy last had a trial restore, and when its files were last read.
     pub(crate) fn describe_last_checks(&self, copy: &ArchiveCopy) -> String {
         let time = |ms| if ms == 0 { say!(self.lang, "backup-never") } else { self.zone.format_minute(ms, self.lang) };
         let name = naming::display_name(if copy.name.is_empty() { &copy.place } else { &copy.name }, &copy.id);
-        say!(
-            self.lang,
-            "backup-evidence",
-            name,
-            tried = time(copy.tried_ms),
-            with_key = time(copy.tried_with_key_ms),
-            read = time(copy.read_since_ms)
-        )
+        let [tried, with_key, read] = [copy.tried_ms, copy.tried_with_key_ms, copy.read_since_ms].map(time);
+        say!(self.lang, "backup-evidence", name, tried, with_key, read)
     }
 
-    fn archive_row(
-        &self,
-        place: &str,
-        id: String,
-        state: Cell,
-        periods: &[ArchivePeriod],
-        bytes: u64,
-        now_ms: i64,
-    ) -> Vec<Cell> {
+    /// `about` holds the place, the id and the state.
+    fn archive_row(&self, about: [Cell; 3], periods: &[ArchivePeriod], bytes: u64, now_ms: i64) -> Vec<Cell> {
         let figures = periods.first().zip(periods.last()).map(|(first, last)| {
             let age_ms = u64::try_from(now_ms - last.to_ms).unwrap_or(0);
-            [
-                self.format_time(first.from_ms),
-                self.format_time(last.to_ms),
-                format_span(age_ms),
-                format_size(self.lang, bytes),
-            ]
+            let [from, to] = [first.from_ms, last.to_ms].map(|ms| self.format_time(ms));
+            [from, to, format_span(age_ms), format_size(self.lang, bytes)]
         });
         let figures = figures.unwrap_or_else(|| ["–"; 4].map(str::to_owned));
-        [place.into(), id.into(), state].into_iter().chain(figures.map(Cell::from)).collect()
+        about.into_iter().chain(figures.map(Cell::from)).collect()
     }
 
     fn node_remarks(&self, archive: &GetArchiveResponse, all: &[&GetArchiveResponse]) -> Vec<String> {
@@ -154,26 +124,14 @@ impl Formatter<'_> {
             footer.push(say!(self.lang, "backup-detach-next", place = &shell_word(&copy.place)));
             footer.extend(copy.automatic.then(|| say!(self.lang, "backup-starts-by-itself")));
         }
-        let mut table = self.period_table(
-            &copy.place,
-            copy.period.as_slice(),
-            Phrase("size"),
-            format_size(self.lang, copy.bytes),
-            footer,
-        );
-        let made_ms = cluster_archive
-            .papers
-            .iter()
-            .find(|recovery_key| recovery_key.number == copy.paper)
-            .map_or(0, |recovery_key| recovery_key.made_ms);
+        let size = format_size(self.lang, copy.bytes);
+        let mut table =
+            self.period_table(&copy.place, copy.period.as_slice(), (Phrase("size"), size)).with_footer(footer);
+        let made_ms = cluster_archive.papers.iter().find(|key| key.number == copy.paper).map_or(0, |key| key.made_ms);
         let name = (!copy.name.is_empty()).then(|| naming::display_name(&copy.name, &copy.id));
         self.add_copy_label_rows(&mut table, name, self.recovery_key_name(copy.paper, made_ms));
-        Report {
-            kind: "archive_attach",
-            head: object! { written_files: u64 = files, written_bytes: u64 = bytes },
-            items: Items::One("copy", copy_json(copy)),
-            table,
-        }
+        let head = object! { written_files: u64 = files, written_bytes: u64 = bytes };
+        Report::one("archive_attach", "copy", copy_json(copy), table).with_head(head)
     }
 
     /// Adapts the report's footer to the kind of location: only a disk can be unplugged, and a folder must not look like a disk.
@@ -196,31 +154,22 @@ impl Formatter<'_> {
     }
 
     pub(super) fn forget_report(&self, copy: &ArchiveCopy) -> Report {
-        let footer = vec![say!(self.lang, "backup-forgotten")];
-        Report {
-            kind: "archive_forget",
-            head: Object::default(),
-            items: Items::One("copy", copy_json(copy)),
-            table: self.period_table(&copy.place, copy.period.as_slice(), Phrase("id"), ids::hex(&copy.id), footer),
-        }
+        let table = self.period_table(&copy.place, copy.period.as_slice(), (Phrase("id"), ids::hex(&copy.id)));
+        Report::one("archive_forget", "copy", copy_json(copy), table.with_footer([say!(self.lang, "backup-forgotten")]))
     }
 
     pub(super) fn period_table(
         &self,
         place: &str,
         periods: &[ArchivePeriod],
-        field: Phrase,
-        value: String,
-        footer: Vec<String>,
+        (field, value): (Phrase, String),
     ) -> Table {
         let mut fields = vec![(Phrase("backup-place"), place.into()), (field, value.into())];
         for period in periods {
-            fields.extend([
-                (Phrase("valid-from"), self.format_time(period.from_ms).into()),
-                (Phrase("until"), self.format_time(period.to_ms).into()),
-            ]);
+            fields.push((Phrase("valid-from"), self.format_time(period.from_ms).into()));
+            fields.push((Phrase("until"), self.format_time(period.to_ms).into()));
         }
-        Table { footer, ..Table::from_fields(self.lang, fields) }
+        Table::from_fields(self.lang, fields)
     }
 }
 
@@ -324,12 +273,10 @@ pub(super) fn post_backup_results_json(
 }
 
 pub(super) fn periods_json(periods: &[ArchivePeriod]) -> Vec<Object> {
-    periods
-        .iter()
-        .map(|period| {
-            object! { from: Option<String> = rfc3339(period.from_ms), to: Option<String> = rfc3339(period.to_ms) }
-        })
-        .collect()
+    let to_json = |period: &ArchivePeriod| {
+        object! { from: Option<String> = rfc3339(period.from_ms), to: Option<String> = rfc3339(period.to_ms) }
+    };
+    periods.iter().map(to_json).collect()
 }
 
 #[cfg(test)]

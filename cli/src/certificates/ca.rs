@@ -1,10 +1,10 @@
 //! Finds and unlocks the certificate authority, for every command that signs.
 
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::input;
 use crate::session::{Session, context};
 use clap::Args;
-use plantao_client::AdminNode;
+use plantao_client::{AdminNode, Cluster};
 use plantao_messages::say;
 use plantao_net::pki;
 use plantao_net::pki::{CertificateAuthority, IssuedCertificate, Passphrase};
@@ -23,14 +23,14 @@ pub(crate) struct CaArgs {
 }
 
 impl CaArgs {
-    fn directory(&self, session: &Session) -> Result<PathBuf, Failure> {
+    fn directory(&self, session: &Session) -> Result<PathBuf> {
         let known = self.dir.clone().or_else(|| context::resolve_context(&session.global).ok()?.context.ca_directory);
         match known {
             Some(directory) => Ok(directory),
             None if session.may_prompt() => {
                 Ok(input::prompt_line(&(say!(session.out.lang, "install-ask-medium") + ":"))?.into())
             }
-            None => Err(Failure::BadValue { field: "--dir", why: Phrase("cli-name-directory-of-ca").to_string() }),
+            None => Err(Failure::bad_value("--dir", Phrase("cli-name-directory-of-ca"))),
         }
     }
 
@@ -40,11 +40,10 @@ impl CaArgs {
     }
 
     /// Opens the CA for signing, and asks for the recovery key if the CA is protected.
-    pub(crate) fn open_for_signing(&self, session: &Session) -> Result<CertificateAuthority, Failure> {
+    pub(crate) fn open_for_signing(&self, session: &Session) -> Result<CertificateAuthority> {
         let directory = self.directory(session)?;
         if !directory.join("authority.json").exists() {
-            let why = text!("cli-no-ca", directory).to_string();
-            return Err(Failure::CaError { why });
+            return Err(Failure::CaError { why: text!("cli-no-ca", directory).to_string() });
         }
         let ca = CertificateAuthority::open(&directory)?;
         if !ca.is_protected() {
@@ -53,31 +52,27 @@ impl CaArgs {
         let typed = match &self.recovery_file {
             Some(file) => input::read_text_file(file, RECOVERY_KEY_BYTES_MAX)?,
             None if session.may_prompt() => input::prompt_secret(&say!(session.out.lang, "install-ask-paper"))?,
-            None => return Err(Failure::BadValue { field: "--recovery-file", why: pki::Error::Locked.to_string() }),
+            None => return Err(Failure::bad_value("--recovery-file", pki::Error::Locked)),
         };
         Ok(CertificateAuthority::open_with_passphrase(&directory, Some(Passphrase::new(&typed)))?)
     }
 }
 
 /// Fails unless `node` trusts the CA. A restore makes a new CA, so the former drive has the right name and the wrong root.
-pub(crate) async fn check_node_trusts_ca(ca: &CertificateAuthority, node: &AdminNode) -> Result<(), Failure> {
+pub(crate) async fn check_node_trusts_ca(ca: &CertificateAuthority, node: &AdminNode) -> Result<()> {
     let trusted = node.get_certificate(GetCertificateRequest {}).await?.trusted_roots;
     if trusted.iter().any(|root| **root == *ca.root_fingerprint().as_bytes()) {
         return Ok(());
     }
-    Err(Failure::BadValue { field: "--dir", why: Phrase("cli-ca-belongs-to-another-cluster").to_string() })
+    Err(Failure::bad_value("--dir", Phrase("cli-ca-belongs-to-another-cluster")))
 }
 
 /// Starts a new certificate's lease, if it needs one. Open `cluster` before the new certificate replaces any file.
-pub(crate) async fn start_certificate_lease(
-    cluster: &plantao_client::Cluster,
-    record: &IssuedCertificate,
-) -> Result<(), Failure> {
+pub(crate) async fn start_certificate_lease(cluster: &Cluster, record: &IssuedCertificate) -> Result<()> {
     if record.marks().leased {
-        cluster.admit_certificate(record.into()).await.map_err(Failure::from_admin_error)
-    } else {
-        Ok(())
+        cluster.admit_certificate(record.into()).await.map_err(Failure::from_admin_error)?;
     }
+    Ok(())
 }
 
 impl From<pki::Error> for Failure {

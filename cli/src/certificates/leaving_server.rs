@@ -7,15 +7,17 @@
 //! The list is made before a new server of the same name gets its certificates.
 
 use crate::certificates::operator_certificate;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::members::leader_and_members;
 use crate::session::{Session, context};
+use futures_util::future::join_all;
 use plantao_client::Cluster;
 use plantao_messages::say;
 use plantao_net::identity::{Identity, Slug};
 use plantao_net::pki::{CertificateAuthority, IssuedCertificate, LeafSpec};
 use plantao_net::transport::{CertificateFailure, unix_seconds};
 use plantao_proto::admin::v1::{Certificate, NodeStanding, Standing};
+use plantao_text::text;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -39,11 +41,8 @@ pub(crate) struct LeavingCertificates {
 pub(crate) fn server_identities(cluster: &Slug, node: &NodeStanding) -> Vec<String> {
     let own = Identity::Node { cluster: cluster.clone(), id: node.node_id };
     let operator = node.name.parse().ok().map(|name| LeafSpec::for_operator(cluster, &name).identity);
-    [own, LeafSpec::for_web_app(cluster, node.node_id).identity]
-        .iter()
-        .chain(&operator)
-        .map(ToString::to_string)
-        .collect()
+    let web_app = LeafSpec::for_web_app(cluster, node.node_id).identity;
+    [own, web_app].iter().chain(&operator).map(ToString::to_string).collect()
 }
 
 /// Shortens an identity to the form that `pki revoke` accepts, such as `operator/centro` or `node/2`.
@@ -63,32 +62,24 @@ impl LeavingCertificates {
         session: &Session,
         nodes: Vec<NodeStanding>,
         ca: Option<&CertificateAuthority>,
-    ) -> Result<Self, Failure> {
-        let mut keys = Self {
-            nodes_with_unknown_certificate: nodes.iter().map(|node| node.node_id).collect(),
-            nodes,
-            ..Self::default()
-        };
+    ) -> Result<Self> {
+        let nodes_with_unknown_certificate = nodes.iter().map(|node| node.node_id).collect();
+        let mut keys = Self { nodes_with_unknown_certificate, nodes, ..Self::default() };
         if keys.nodes.is_empty() {
             return Ok(keys);
         }
         let client = session.admin_cluster()?;
         let (leader, _) = client.find_leader().await.ok_or(Failure::NoLeader)?;
         let status = leader.get_status().await?;
-        let outboxes = futures_util::future::join_all(client.admin_nodes().iter().map(|node| node.outbox())).await;
+        let outboxes = join_all(client.admin_nodes().iter().map(|node| node.outbox())).await;
         for NodeStanding { node_id, name, .. } in keys.nodes.iter().filter(|node| node.member) {
             let lang = session.out.lang;
             let own = outboxes.iter().flatten().find(|one| one.node_id == *node_id);
             keys.running.extend(own.map(|one| one.node_id));
-            keys.warnings.extend(
-                own.filter(|one| one.requests + one.files + one.held_files > 0)
-                    .map(|_| say!(lang, "change-holds-work", name)),
-            );
-            let units = status
-                .door
-                .iter()
-                .flat_map(|gateway| &gateway.units)
-                .filter(|unit| unit.node_name == *name && unit.browsers > 0);
+            let has_work = own.is_some_and(|one| one.requests + one.files + one.held_files > 0);
+            keys.warnings.extend(has_work.then(|| say!(lang, "change-holds-work", name)));
+            let units = status.door.iter().flat_map(|gateway| &gateway.units);
+            let units = units.filter(|unit| unit.node_name == *name && unit.browsers > 0);
             keys.warnings.extend(units.map(|unit| say!(lang, "change-suspends-browsers", name, count = unit.browsers)));
         }
         let Ok(cluster) = status.cluster_name.parse::<Slug>() else {
@@ -96,11 +87,8 @@ impl LeavingCertificates {
         };
         // If a server's node rejoined under a new id, the server still has the web app certificate of the old id.
         let members = leader.get_members().await?.nodes;
-        let earlier = members.iter().filter(|earlier| {
-            earlier.standing() == Standing::Removed
-                && !earlier.member
-                && keys.nodes.iter().any(|node| node.name == earlier.name)
-        });
+        let removed = members.iter().filter(|earlier| earlier.standing() == Standing::Removed && !earlier.member);
+        let earlier = removed.filter(|earlier| keys.nodes.iter().any(|node| node.name == earlier.name));
         let wanted: Vec<String> =
             keys.nodes.iter().chain(earlier).flat_map(|node| server_identities(&cluster, node)).collect();
         let listed = client.certificates().await?.into_iter();
@@ -127,7 +115,7 @@ impl LeavingCertificates {
         &mut self,
         successor: &NodeStanding,
         ca: &CertificateAuthority,
-    ) -> Result<(), Failure> {
+    ) -> Result<()> {
         let issued = ca.issued_certificates()?;
         let shared = server_identities(ca.cluster(), successor);
         let own = issued.iter().filter(|record| shared.first() == Some(&record.identity));
@@ -141,11 +129,7 @@ impl LeavingCertificates {
     pub(crate) fn print_list(&self, session: &Session) {
         self.warnings.iter().for_each(|warning| session.print_hint(warning));
         if !self.certificates.is_empty() {
-            session.out.print_translated_note(&say!(
-                session.out.lang,
-                "member-will-revoke",
-                names = join_identities(&self.certificates)
-            ));
+            session.note(text!("member-will-revoke", names = join_identities(&self.certificates)));
         }
     }
 
@@ -155,40 +139,32 @@ impl LeavingCertificates {
     }
 
     /// Revokes the certificates, and reports what remains valid. Returns the leaving nodes that confirmed that they have closed.
-    pub(crate) async fn revoke(&self, session: &Session) -> Result<Vec<u64>, Failure> {
-        let lang = session.out.lang;
+    pub(crate) async fn revoke(&self, session: &Session) -> Result<Vec<u64>> {
         // This run can make no request after its own certificate is revoked.
         let early =
             if self.includes_own_certificate(session) { Some(self.wait_until_closed(session).await?) } else { None };
         if !self.certificates.is_empty() {
             context::sync_context_with_members(&session.global).await;
             revoke(session, self.certificates.clone()).await.inspect_err(|_| self.print_revoke_hint(session))?;
-            session.out.print_translated_note(&say!(
-                lang,
-                "member-revoked",
-                names = join_identities(&self.certificates)
-            ));
+            session.note(text!("member-revoked", names = join_identities(&self.certificates)));
         }
-        self.nodes_with_unknown_certificate
-            .iter()
-            .for_each(|node| session.out.print_stderr(&say!(lang, "member-not-known", node)));
+        self.nodes_with_unknown_certificate.iter().for_each(|node| session.warn(text!("member-not-known", node)));
         for node in self.nodes.iter().filter(|node| node.keyed) {
-            session.out.print_stderr(&say!(lang, "member-root-key-stays", name = node.name));
+            session.warn(text!("member-root-key-stays", name = node.name));
         }
         let closed = if let Some(closed) = early { closed } else { self.wait_until_closed(session).await? };
         for NodeStanding { node_id, name, .. } in &self.nodes {
             let name = format!("{name} ({node_id})");
-            session.out.print_stderr(&if closed.contains(node_id) {
-                say!(lang, "change-closed", name)
-            } else {
-                say!(lang, "change-may-be-open", name)
+            session.warn(match closed.contains(node_id) {
+                true => text!("change-closed", name),
+                false => text!("change-may-be-open", name),
             });
         }
         Ok(closed)
     }
 
     /// Waits briefly for the running nodes to confirm that they have closed, and returns the nodes that did.
-    async fn wait_until_closed(&self, session: &Session) -> Result<Vec<u64>, Failure> {
+    async fn wait_until_closed(&self, session: &Session) -> Result<Vec<u64>> {
         let cluster = session.admin_cluster()?;
         let until = Instant::now() + CLOSING_TIME_MAX;
         let mut closed = Vec::new();
@@ -207,12 +183,7 @@ impl LeavingCertificates {
     /// Says how to revoke the certificates, for a command that ends before it can revoke them.
     pub(crate) fn print_revoke_hint(&self, session: &Session) {
         for node in self.nodes.iter().filter(|_| !self.certificates.is_empty()) {
-            session.out.print_stderr(&say!(
-                session.out.lang,
-                "member-revoke-later",
-                name = node.name,
-                node = node.node_id
-            ));
+            session.warn(text!("member-revoke-later", name = node.name, node = node.node_id));
         }
     }
 }
@@ -220,16 +191,12 @@ impl LeavingCertificates {
 /// Warns, even with `--quiet`, if this run authenticates with one of `certificates`.
 pub(crate) fn warn_if_own_certificate(session: &Session, certificates: &[Certificate]) {
     if let Some(own) = find_own_certificate(session, certificates) {
-        session.out.print_stderr(&say!(
-            session.out.lang,
-            "member-own-is-revoked",
-            name = short_identity(&own.identity)
-        ));
+        session.warn(text!("member-own-is-revoked", name = short_identity(&own.identity)));
     }
 }
 
 /// Revokes certificates in the cluster. The caller's own certificate comes last, because no request works after its revocation.
-pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>) -> Result<(), Failure> {
+pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>) -> Result<()> {
     let cluster = session.admin_cluster()?;
     let own = find_own_certificate(session, &certificates).cloned();
     certificates.retain(|one| Some(one) != own.as_ref());
@@ -243,10 +210,7 @@ pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>
 
 async fn is_own_certificate_revoked(cluster: &Cluster) -> bool {
     let checks = cluster.admin_nodes().iter().map(|node| cluster.diagnose_certificates_at(node.address()));
-    futures_util::future::join_all(checks)
-        .await
-        .into_iter()
-        .any(|found| matches!(found, Some(CertificateFailure::Revoked)))
+    join_all(checks).await.into_iter().any(|found| matches!(found, Some(CertificateFailure::Revoked)))
 }
 
 fn find_own_certificate<'a>(session: &Session, certificates: &'a [Certificate]) -> Option<&'a Certificate> {
@@ -257,10 +221,8 @@ fn find_own_certificate<'a>(session: &Session, certificates: &'a [Certificate]) 
 /// Lists the CA's certificates, which needs no recovery key.
 fn list_issued_certificates(session: &Session, ca: Option<&CertificateAuthority>) -> Vec<IssuedCertificate> {
     let mounted = || {
-        CertificateAuthority::open(&context::resolve_context(&session.global).ok()?.context.ca_directory?)
-            .ok()?
-            .issued_certificates()
-            .ok()
+        let directory = context::resolve_context(&session.global).ok()?.context.ca_directory?;
+        CertificateAuthority::open(&directory).ok()?.issued_certificates().ok()
     };
     ca.map_or_else(mounted, |ca| ca.issued_certificates().ok()).unwrap_or_default()
 }

@@ -1,7 +1,7 @@
 //! This computer's operator certificate: how it is named, and how a command renews it before it expires.
 
 use crate::certificates::ca::start_certificate_lease;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::context::contexts_file_failure;
 use crate::session::{Session, context};
 use plantao_net::config::{Context, ContextsFile};
@@ -38,7 +38,7 @@ pub(crate) fn context_created_by_setup(session: &Session) -> Option<Context> {
 /// Chooses a certificate name that no other computer has. `directory` holds this computer's keys.
 ///
 /// On a node's server the name is the node's name, so that the key is revoked together with that server.
-pub(crate) fn choose_certificate_name(ca: &CertificateAuthority, directory: &Path) -> Result<Slug, Failure> {
+pub(crate) fn choose_certificate_name(ca: &CertificateAuthority, directory: &Path) -> Result<Slug> {
     let is_here = |name: &str| directory.join(format!("{name}.key")).exists();
     let issued = ca.issued_certificates()?;
     let now = unix_seconds(SystemTime::now());
@@ -60,7 +60,7 @@ pub(crate) async fn renew_operator_certificate(
     ca: &CertificateAuthority,
     context: &Context,
     name: &Slug,
-) -> Result<(), Failure> {
+) -> Result<()> {
     if KeyFolder::of_key_file(&context.key).is_some() {
         check_key_is_in_key_store(context_directory(context), name)?;
     }
@@ -68,14 +68,13 @@ pub(crate) async fn renew_operator_certificate(
     start_certificate_lease(&session.admin_cluster()?, leaf.index_entry()).await?;
     leaf.write()?;
     let path = context::contexts_path(&session.global)?;
-    let mut contexts = ContextsFile::load(&path).map_err(|error| contexts_file_failure(&error))?;
-    let (used, _) =
-        contexts.get(session.global.context.as_deref(), &path).map_err(|error| contexts_file_failure(&error))?;
+    let mut contexts = ContextsFile::load(&path).map_err(contexts_file_failure)?;
+    let (used, _) = contexts.get(session.global.context.as_deref(), &path).map_err(contexts_file_failure)?;
     if let Some(stored) = contexts.contexts.get_mut(&used) {
         stored.key = stored.cert.with_file_name(format!("{name}.key"));
         stored.cert.set_file_name(format!("{name}.crt"));
     }
-    contexts.save(&path).map_err(|error| contexts_file_failure(&error))
+    contexts.save(&path).map_err(contexts_file_failure)
 }
 
 /// Returns the directory of a managed context's files.
@@ -98,7 +97,7 @@ pub(crate) fn keys_outside_key_store(session: &Session, used: &Context) -> Optio
 }
 
 /// Refuses to write an operator's new key to the disk of a locked server, where it would give a thief access to all data.
-pub(crate) fn check_key_is_in_key_store(directory: &Path, name: &Slug) -> Result<(), Failure> {
+pub(crate) fn check_key_is_in_key_store(directory: &Path, name: &Slug) -> Result<()> {
     let key = directory.join(format!("{name}.key"));
     if !has_key_store() || KeyFolder::of_key_file(&key).is_some() {
         return Ok(());
@@ -106,8 +105,7 @@ pub(crate) fn check_key_is_in_key_store(directory: &Path, name: &Slug) -> Result
     let file = plantao_net::system::shell::shell_word(&key.to_string_lossy());
     let create = if key.exists() { String::new() } else { format!("install -Dm600 /dev/null {file} && ") };
     let command = format!("{create}plantaod lock add {file}");
-    let why = text!("cli-new-key-would-unprotected", command).to_string();
-    Err(Failure::BadValue { field: "--name", why })
+    Err(Failure::bad_value("--name", text!("cli-new-key-would-unprotected", command)))
 }
 
 /// Checks only that the key store's directory exists, because only root can read it.

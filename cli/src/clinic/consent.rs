@@ -3,10 +3,9 @@
 use super::file::{self, DocumentFile};
 use super::image::outbox_request_id;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::input::DOCUMENT_BYTES_MAX;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::names::Names;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, WriteTarget, ids};
@@ -15,10 +14,10 @@ use crate::{input, time};
 use clap::{Args, Subcommand};
 use plantao_client::images::{KIND_CONSENT_FORM, NewDocument, PutOptions};
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say};
+use plantao_messages::Lang;
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::{AsOf, Consent, GrantConsentRequest, Purpose, RevokeConsentRequest};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 
 /// Consents.
@@ -102,7 +101,7 @@ pub(crate) struct RevokeArgs {
     write: WriteOptions,
 }
 
-pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     match command {
         ConsentCommand::List { patient } => {
@@ -128,7 +127,7 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             };
             let document = small.map(|path| input::read_file(path, DOCUMENT_BYTES_MAX)).transpose()?;
             let terms = scan.into_iter().chain(args.term.as_deref()).map(|path| Ok((path, DocumentFile::open(path)?)));
-            let terms = terms.collect::<Result<Vec<_>, Failure>>()?;
+            let terms = terms.collect::<Result<Vec<_>>>()?;
             let unit = ids::resolve_unit(&cluster, &args.unit).await?;
             let patient = ids::resolve_patient(&cluster, &args.patient).await?;
             let header = session.write_header(&args.write)?;
@@ -163,12 +162,8 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
                 if let Some(request_id) = outbox_request_id(&stored) {
                     exit = session.print_provisional_notice(request_id);
                 } else if let Some(file) = stored.image.filter(|_| scan == Some(path)) {
-                    session.print_hint(&say!(
-                        session.out.lang,
-                        "image-scan-kept-as-term",
-                        path = path.display(),
-                        document = ids::format_id(&file.id)
-                    ));
+                    let document = ids::format_id(&file.id);
+                    session.hint(text!("image-scan-kept-as-term", path = path.display(), document));
                 }
             }
             Ok(exit)
@@ -193,7 +188,7 @@ fn exceeds_document_limit(path: &Path) -> bool {
     path != Path::new("-") && path.metadata().is_ok_and(|file| file.len() > DOCUMENT_BYTES_MAX)
 }
 
-fn parse_consent_id(text: &str) -> Result<Id, Failure> {
+fn parse_consent_id(text: &str) -> Result<Id> {
     ids::parse_id(Phrase("consent"), LabelKind::Consent, text)
 }
 
@@ -215,14 +210,13 @@ fn purposes_text(lang: Lang, consent: &Consent) -> String {
 }
 
 fn to_json(consent: &Consent) -> Object {
-    let until = (consent.valid_until_ms != 0).then(|| time::rfc3339(consent.valid_until_ms));
     object! {
         id: String = ids::format_id(&consent.id),
         patient_id: String = ids::format_id(&consent.patient_id),
         unit_id: String = ids::format_id(&consent.unit_id),
         purposes: Vec<&str> = purpose_names(consent).map(|(name, _)| name).collect(),
         valid_from: Option<String> = time::rfc3339(consent.valid_from_ms),
-        valid_until: Option<String> = until.flatten(),
+        valid_until: Option<String> = time::rfc3339_if_set(consent.valid_until_ms),
         revoked: bool = consent.revoked,
         version: u32 = consent.version,
     }
@@ -234,36 +228,18 @@ fn format_expiry(lang: Lang, zone: &Zone, consent: &Consent) -> String {
 
 fn revoked_cell(lang: Lang, consent: &Consent) -> Cell {
     let (word, tone) = if consent.revoked { (Phrase("yes"), Tone::Warn) } else { (Phrase("no"), Tone::Plain) };
-    Cell { text: lang.localize(word).to_owned(), tone }
+    Cell::phrase(lang, word, tone)
 }
 
 fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consents: &[Consent]) -> Report {
-    let rows = consents.iter().map(|consent| {
-        vec![
-            purposes_text(lang, consent).into(),
-            zone.format_minute(consent.valid_from_ms, lang).into(),
-            format_expiry(lang, zone, consent).into(),
-            revoked_cell(lang, consent),
-            Cell::version(consent.version),
-            ids::format_id(&consent.id).into(),
-        ]
-    });
-    Report {
-        kind: "consent_list",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("consents", consents.iter().map(to_json).collect()),
-        table: Table::new(
-            vec![
-                Column::left(Phrase("purposes")),
-                Column::left(Phrase("valid-from")),
-                Column::left(Phrase("until")),
-                Column::left(Phrase("revoked")),
-                Column::number(Phrase("version")),
-                Column::left(Phrase("id")),
-            ],
-            rows.collect(),
-        ),
-    }
+    let table = Table::of(consents)
+        .left(Phrase("purposes"), |consent| purposes_text(lang, consent))
+        .left(Phrase("valid-from"), |consent| zone.format_minute(consent.valid_from_ms, lang))
+        .left(Phrase("until"), |consent| format_expiry(lang, zone, consent))
+        .left(Phrase("revoked"), |consent| revoked_cell(lang, consent))
+        .number(Phrase("version"), |consent| Cell::version(consent.version))
+        .left(Phrase("id"), |consent| ids::format_id(&consent.id));
+    Report::many("consent_list", "consents", consents.iter().map(to_json), table).as_of(as_of)
 }
 
 fn consent_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consent: &Consent, names: &Names) -> Report {
@@ -284,12 +260,7 @@ fn consent_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consent: &Consent
         (Phrase("version"), Cell::version(consent.version)),
         (Phrase("document"), document.as_ref().into()),
     ];
-    Report {
-        kind: "consent",
-        head: report_as_of_fields(as_of),
-        items: Items::One("consent", item),
-        table: Table::from_fields(lang, fields),
-    }
+    Report::one("consent", "consent", item, Table::from_fields(lang, fields)).as_of(as_of)
 }
 
 #[cfg(test)]

@@ -4,9 +4,9 @@
 //! in the shell's history.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::output::{Cell, Column, Report, Table};
 use crate::session::calls::{ClusterCalls, Find};
 use crate::session::names::Names;
 use crate::session::options::WriteOptions;
@@ -151,7 +151,7 @@ struct DemographicsFile {
 }
 
 impl DemographicsArguments {
-    fn read(self) -> Result<Demographics, Failure> {
+    fn read(self) -> Result<Demographics> {
         let document = match &self.document {
             Some(path) => input::read_file(path, input::DOCUMENT_BYTES_MAX)?,
             None => Vec::new(),
@@ -190,7 +190,7 @@ impl DemographicsArguments {
     }
 
     /// Merges the flags into `old`. Without a name, the flags correct single fields and the other fields stay.
-    fn apply_flags_to(self, old: Demographics) -> Result<Demographics, Failure> {
+    fn apply_flags_to(self, old: Demographics) -> Result<Demographics> {
         Ok(Demographics {
             cpf: self.cpf.unwrap_or(old.cpf),
             phones: if self.phone.is_empty() { old.phones } else { self.phone },
@@ -208,7 +208,7 @@ impl DemographicsArguments {
     }
 }
 
-pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Exit> {
     match command {
         PatientCommand::List => {
             let cluster = session.cluster()?;
@@ -223,11 +223,7 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
             let (as_of, patient) = cluster.patient(id, version).await?;
             let names = Names::load_directory(session, &cluster).await;
             if !patient.merged_into_id.is_empty() && !session.out.format.is_json() {
-                session.out.print_translated_note(&say!(
-                    session.out.lang,
-                    "cli-merged-into",
-                    main = ids::format_id(&patient.merged_into_id)
-                ));
+                session.note(text!("cli-merged-into", main = ids::format_id(&patient.merged_into_id)));
             }
             session.print_list(&patient_view(session.out.lang, as_of.as_ref(), &patient, &names))
         }
@@ -238,7 +234,7 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
     }
 }
 
-async fn find_patients(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
+async fn find_patients(args: FindArgs, session: &Session) -> Result<Exit> {
     let by = match (args.cpf, args.phone, args.name) {
         (Some(cpf), ..) => Find::Cpf(input::flag_or_stdin(cpf)?),
         (_, Some(phone), _) => Find::Phone(input::flag_or_stdin(phone)?),
@@ -253,12 +249,12 @@ async fn find_patients(args: FindArgs, session: &Session) -> Result<Exit, Failur
     };
     let response = session.cluster()?.find_patients(by).await?;
     if response.more {
-        session.out.print_note(&text!("cli-more-patients"));
+        session.note(text!("cli-more-patients"));
     }
     session.print_list(&search_report(session.out.lang, response.as_of.as_ref(), &response.patients, response.more))
 }
 
-async fn register_patient(args: RegisterArgs, session: &Session) -> Result<Exit, Failure> {
+async fn register_patient(args: RegisterArgs, session: &Session) -> Result<Exit> {
     let cluster: ClusterCalls = session.cluster()?;
     let unit = ids::resolve_unit(&cluster, &args.unit).await?;
     let header = session.write_header(&args.write)?;
@@ -278,13 +274,8 @@ async fn register_patient(args: RegisterArgs, session: &Session) -> Result<Exit,
     let written = cluster.register_patient(&header, request).await;
     like.retain(|known| written.is_ok() && known.id != patient.to_wire());
     for known in like.iter().filter(|_| !session.out.format.is_json()) {
-        session.out.print_translated_note(&say!(
-            session.out.lang,
-            "cli-probable-duplicate",
-            name = describe_patient(known, session.out.lang),
-            new = patient,
-            known = ids::format_id(&known.id)
-        ));
+        let name = describe_patient(known, session.out.lang);
+        session.note(text!("cli-probable-duplicate", name, new = patient, known = ids::format_id(&known.id)));
     }
     let head = (!like.is_empty()).then(|| {
         object! { probable_duplicates: Vec<String> = like.iter().map(|known| ids::format_id(&known.id)).collect() }
@@ -302,7 +293,7 @@ fn describe_patient(patient: &Patient, lang: Lang) -> String {
     format!("{} {}", display_name(&who), time::format_birth_date(&who.birth_date, lang)).trim_end().to_owned()
 }
 
-async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
+async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let lang = session.out.lang;
     let (duplicate, main) =
@@ -310,12 +301,8 @@ async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit, Fail
     if !args.yes && !args.undo {
         let (_, duplicate_patient) = cluster.patient(duplicate, 0).await?;
         let (_, main_patient) = cluster.patient(main, 0).await?;
-        session.ask_to_confirm(&say!(
-            lang,
-            "cli-merge",
-            duplicate = describe_patient(&duplicate_patient, lang),
-            main = describe_patient(&main_patient, lang)
-        ))?;
+        let duplicate = describe_patient(&duplicate_patient, lang);
+        session.ask_to_confirm(&say!(lang, "cli-merge", duplicate, main = describe_patient(&main_patient, lang)))?;
     }
     let header = session.write_header(&args.write)?;
     let request = MergePatientsRequest {
@@ -338,11 +325,10 @@ async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit, Fail
 
 /// Warns of each future booking of the merged patient that overlaps another booking, and returns their ids.
 async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id) -> Vec<String> {
-    let lang = session.out.lang;
     let now = time::now_ms();
     let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + OVERLAP_HORIZON_MS).await
     else {
-        session.out.print_translated_note(&say!(lang, "cli-bookings-unchecked", patient));
+        session.note(text!("cli-bookings-unchecked", patient));
         return Vec::new();
     };
     let zones = session.unit_zones(cluster).await.unwrap_or_else(|_| session.zone.clone());
@@ -351,15 +337,15 @@ async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id
         let id = ids::format_id(&booking.id);
         let slot = booking.slot.clone().unwrap_or_default();
         if !session.out.format.is_json() {
-            let start = zones.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, lang);
-            session.out.print_translated_note(&say!(lang, "cli-booked-twice", start, id, version = booking.version));
+            let start = zones.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, session.out.lang);
+            session.note(text!("cli-booked-twice", start, id, version = booking.version));
         }
         overlapping.push(id);
     }
     overlapping
 }
 
-async fn amend_patient(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
+async fn amend_patient(args: AmendArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let patient = ids::resolve_patient(&cluster, &args.patient).await?;
     let header = session.write_header(&args.write)?;
@@ -398,28 +384,15 @@ fn list_view(as_of: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -
     let mut sorted: Vec<&PatientSummary> = patients.iter().collect();
     sorted.sort_by_cached_key(|patient| fold_case_and_accents(&names.name_or_id(&patient.id)));
     // A pipe gets no names, because each name is an audited read.
-    let skipped = usize::from(!names.are_shown_at_terminal());
-    let rows = sorted.into_iter().map(|patient| {
-        let texts = [names.name_or_id(&patient.id), ids::format_id(&patient.id), names.name_or_id(&patient.unit_id)];
-        texts.into_iter().skip(skipped).map(Cell::from).chain([Cell::version(patient.version)]).collect()
-    });
-    Report {
-        kind: "patient_list",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("patients", values.collect()),
-        table: Table::new(
-            [
-                Column::left(Phrase("name")),
-                Column::left(Phrase("id")),
-                Column::left(Phrase("unit")),
-                Column::number(Phrase("version")),
-            ]
-            .into_iter()
-            .skip(skipped)
-            .collect(),
-            rows.collect(),
-        ),
+    let mut table = Table::of(&sorted);
+    if names.are_shown_at_terminal() {
+        table = table.left(Phrase("name"), |patient| names.name_or_id(&patient.id));
     }
+    let table = table
+        .left(Phrase("id"), |patient| ids::format_id(&patient.id))
+        .left(Phrase("unit"), |patient| names.name_or_id(&patient.unit_id))
+        .number(Phrase("version"), |patient| Cell::version(patient.version));
+    Report::many("patient_list", "patients", values, table).as_of(as_of)
 }
 
 fn to_json(patient: &Patient) -> Object {
@@ -472,51 +445,30 @@ fn patient_view(lang: Lang, as_of: Option<&AsOf>, patient: &Patient, names: &Nam
         (Phrase("birth-date"), time::format_birth_date(&who.birth_date, lang).into()),
         (Phrase("document"), format_size(lang, who.document.len() as u64).into()),
     ]);
-    Report {
-        kind: "patient",
-        head: report_as_of_fields(as_of),
-        items: Items::One("patient", to_json(patient)),
-        table: Table::from_fields(lang, fields),
-    }
+    Report::one("patient", "patient", to_json(patient), Table::from_fields(lang, fields)).as_of(as_of)
 }
 
 fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: bool) -> Report {
     let head = object! { more: bool = more, ..report_as_of_fields(as_of) };
-    let rows = patients.iter().map(|patient| {
-        let who = displayed_demographics(patient);
-        vec![
-            death_date(&who)
-                .map_or_else(
-                    || display_name(&who).to_owned(),
-                    |_| format!("{} ({})", display_name(&who), lang.localize(Phrase("death"))),
-                )
-                .into(),
-            format_cpf(&who.cpf, lang).into(),
-            time::format_birth_date(&who.birth_date, lang).into(),
-            who.phones.join(", ").into(),
-            ids::format_id(&patient.id).into(),
-            Cell::version(patient.version),
-        ]
-    });
-    Report {
-        kind: "patient_find",
-        head,
-        items: Items::Many("patients", patients.iter().map(to_json).collect()),
-        table: Table::new(
-            vec![
-                Column::left(Phrase("name")),
-                Column::left(Phrase("cpf")),
-                Column::left(Phrase("birth-date")),
-                Column::left(Phrase("phones")).only_if_wide(),
-                Column::left(Phrase("id")),
-                Column {
-                    wide: !patients.iter().any(|patient| is_provisional(patient.version)),
-                    ..Column::number(Phrase("version"))
-                },
-            ],
-            rows.collect(),
-        ),
-    }
+    let is_version_wide = !patients.iter().any(|patient| is_provisional(patient.version));
+    let table = Table::of(patients)
+        .left(Phrase("name"), |patient| {
+            let who = displayed_demographics(patient);
+            match death_date(&who) {
+                Some(_) => format!("{} ({})", display_name(&who), lang.localize(Phrase("death"))),
+                None => display_name(&who).to_owned(),
+            }
+        })
+        .left(Phrase("cpf"), |patient| format_cpf(&displayed_demographics(patient).cpf, lang))
+        .left(Phrase("birth-date"), |patient| {
+            time::format_birth_date(&displayed_demographics(patient).birth_date, lang)
+        })
+        .wide(Phrase("phones"), |patient| displayed_demographics(patient).phones.join(", "))
+        .left(Phrase("id"), |patient| ids::format_id(&patient.id))
+        .column(Column { wide: is_version_wide, ..Column::number(Phrase("version")) }, |patient| {
+            Cell::version(patient.version)
+        });
+    Report::many("patient_find", "patients", patients.iter().map(to_json), table).with_head(head)
 }
 
 #[cfg(test)]

@@ -1,10 +1,9 @@
 //! `plantao record list|get|add|amend|withdraw`. A record's content is printed only on request, and then byte for byte.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::input::DOCUMENT_BYTES_MAX;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::output::{Cell, Report, Table};
 use crate::session::names::Names;
 use crate::session::options::{PatientListOptions, WriteOptions};
 use crate::session::{Session, WriteTarget, ids};
@@ -12,14 +11,14 @@ use crate::time::Zone;
 use crate::{input, time};
 use clap::{Args, Subcommand};
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say};
+use plantao_messages::Lang;
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::time::TIME_MS_MIN;
 use plantao_proto::public::v1::{
     AddRecordRequest, AmendRecordRequest, AsOf, Gap, GetRecordResponse, ListRecordsRequest, RecordHead,
     WithdrawRecordRequest,
 };
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::PathBuf;
 
 /// Patient records.
@@ -101,7 +100,7 @@ pub(crate) struct AmendArgs {
     write: WriteOptions,
 }
 
-pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exit> {
     match command {
         RecordCommand::List(args) => list_records(args, session).await,
         RecordCommand::Get(args) => get(args, session).await,
@@ -111,7 +110,7 @@ pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exi
     }
 }
 
-async fn list_records(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+async fn list_records(args: ListArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let lang = session.out.lang;
     let patient_id = ids::resolve_patient(&cluster, &args.of.patient).await?.to_wire();
@@ -133,15 +132,15 @@ async fn load_unit_zones(session: &Session, cluster: &crate::session::calls::Clu
     known.unwrap_or_else(|| session.zone.clone())
 }
 
-fn parse_record_id(text: &str) -> Result<Id, Failure> {
+fn parse_record_id(text: &str) -> Result<Id> {
     ids::parse_id(Phrase("record"), LabelKind::Record, text)
 }
 
-async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+async fn get(args: GetArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let response = cluster.record(parse_record_id(&args.record)?, args.version).await?;
     if response.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
-        session.out.print_translated_note(&say!(session.out.lang, "cli-record-withdrawn"));
+        session.note(text!("cli-record-withdrawn"));
     }
     if args.raw {
         return session.print_document(response.as_of.as_ref(), &response.document);
@@ -152,16 +151,13 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_list(&record_view(session.out.lang, &load_unit_zones(session, &cluster).await, &response, &names))
 }
 
-async fn add_record(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
+async fn add_record(args: AddArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let authored_ms = match &args.authored {
         Some(text) => session.zone.parse(text)?,
         // The current time would differ when the request is repeated, and a repeated request must be identical.
         None if args.write.request_id.is_some() => {
-            return Err(Failure::BadValue {
-                field: "--authored",
-                why: Phrase("cli-needed-with-request-id").to_string(),
-            });
+            return Err(Failure::bad_value("--authored", Phrase("cli-needed-with-request-id")));
         }
         None => time::now_ms(),
     };
@@ -183,7 +179,7 @@ async fn add_record(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_write_outcome(WriteTarget { action: "record.add", object }, &header, written)
 }
 
-async fn amend_record(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
+async fn amend_record(args: AmendArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let object = parse_record_id(&args.record)?;
     let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
@@ -200,7 +196,7 @@ async fn amend_record(args: AmendArgs, session: &Session) -> Result<Exit, Failur
     session.print_write_outcome(WriteTarget { action: "record.amend", object }, &header, written)
 }
 
-async fn withdraw_record(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
+async fn withdraw_record(args: WithdrawArgs, session: &Session) -> Result<Exit> {
     let object = parse_record_id(&args.record)?;
     let header = session.write_header(&args.write)?;
     let request = WithdrawRecordRequest {
@@ -235,32 +231,14 @@ fn format_authored_time(lang: Lang, zone: &Zone, ms: i64) -> String {
 }
 
 fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, records: &[RecordHead], gaps: &[Gap]) -> Report {
-    let rows = records.iter().map(|head| {
-        vec![
-            format_authored_time(lang, &zone.unit_zone(&head.unit_id), head.authored_ms).into(),
-            head.kind.as_str().into(),
-            Cell::version(head.version),
-            zone.unit_zone(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into(),
-            ids::format_id(&head.author_id).into(),
-            ids::format_id(&head.id).into(),
-        ]
-    });
-    let mut report = Report {
-        kind: "record_list",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("records", records.iter().map(to_json).collect()),
-        table: Table::new(
-            vec![
-                Column::left(Phrase("authored")),
-                Column::left(Phrase("kind")),
-                Column::number(Phrase("version")),
-                Column::left(Phrase("written")).only_if_wide(),
-                Column::left(Phrase("author")).only_if_wide(),
-                Column::left(Phrase("id")),
-            ],
-            rows.collect(),
-        ),
-    };
+    let table = Table::of(records)
+        .left(Phrase("authored"), |head| format_authored_time(lang, &zone.unit_zone(&head.unit_id), head.authored_ms))
+        .left(Phrase("kind"), |head| &head.kind)
+        .number(Phrase("version"), |head| Cell::version(head.version))
+        .wide(Phrase("written"), |head| zone.unit_zone(&head.unit_id).format_minute_with_zone(head.written_ms, lang))
+        .wide(Phrase("author"), |head| ids::format_id(&head.author_id))
+        .left(Phrase("id"), |head| ids::format_id(&head.id));
+    let mut report = Report::many("record_list", "records", records.iter().map(to_json), table).as_of(as_of);
     let kinds = gaps.iter().map(|gap| gap.kind().as_str_name().trim_start_matches("GAP_KIND_").to_lowercase());
     report.head.extend(object! { gaps: Vec<String> = kinds.collect() });
     report
@@ -295,12 +273,7 @@ fn record_view(lang: Lang, zone: &Zone, response: &GetRecordResponse, names: &Na
         fields.push((Phrase("reason"), response.reason.as_str().into()));
     }
     fields.push((Phrase("document"), document.as_ref().into()));
-    Report {
-        kind: "record",
-        head: report_as_of_fields(response.as_of.as_ref()),
-        items: Items::One("record", item),
-        table: Table::from_fields(lang, fields),
-    }
+    Report::one("record", "record", item, Table::from_fields(lang, fields)).as_of(response.as_of.as_ref())
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use crate::clinic::audit::{ModuleArg, module_name};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::Format;
 use crate::output::json;
 use crate::session::{Session, ids};
@@ -28,7 +28,7 @@ pub(crate) struct WatchArgs {
     count: Option<u64>,
 }
 
-pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit> {
     let calls = session.cluster_without_provisional()?;
     let unit = ids::resolve_optional_unit(&calls, args.unit.as_deref()).await?;
     let request = WatchRequest {
@@ -45,7 +45,7 @@ pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit, Fail
         };
         match event {
             WatchEvent::Started { from_index } | WatchEvent::Resumed { from_index } => {
-                session.out.print_note(&text!("cli-watching", from = from_index));
+                session.note(text!("cli-watching", from = from_index));
             }
             WatchEvent::Progress { .. } => {}
             WatchEvent::Change(change) => {

@@ -2,16 +2,16 @@
 //! to hand over. Otherwise the named node campaigns, and needs a majority, so no acknowledged write is lost.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
 use crate::monitoring::status::{ClusterStatus, StatusProbe};
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::AdminNode;
 use plantao_client::Cluster;
 use plantao_client::services::TransferError;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{StandForElectionRequest, TransferLeadershipRequest};
 use plantao_text::{Phrase, code, text};
@@ -38,7 +38,7 @@ struct FailoverResult {
     leader_silent_ms: Option<u64>,
 }
 
-pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
     let probes = status::poll_status(&cluster).await;
@@ -51,7 +51,7 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
     let node = find_admin_endpoint(&cluster, &probes, id)
         .ok_or_else(|| Failure::Connect { why: text!("cli-no-answer", name).to_string() })?;
     let from = status_before.leader.as_ref().map(|leader| leader.name.clone());
-    session.out.print_note(&text!("lead-failover-plan", from, to = name));
+    session.note(text!("lead-failover-plan", from, to = name));
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let leader = status_before.leader.as_ref().map(|leader| leader.id).filter(|leader| *leader != id);
     let handed = match leader {
@@ -93,8 +93,7 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
             }
         }
     };
-    session.out.print_report(&failover_report(session.out.lang, &result))?;
-    Ok(Exit::Done)
+    session.print_result(&failover_report(session.out.lang, &result))
 }
 
 /// Finds the admin endpoint that answered with node id `id`.
@@ -109,22 +108,16 @@ fn failover_report(lang: Lang, result: &FailoverResult) -> Report {
     } else {
         text!("lead-leads-already", node = result.name)
     };
-    Report {
-        kind: "failover",
-        head: Object::default(),
-        items: Items::One(
-            "failover",
-            object! {
-                to_node_id: u64 = result.to,
-                to: &str = &result.name,
-                term: u64 = result.term,
-                changed: bool = result.changed,
-                elected: bool = result.elected,
-                leader_silent_ms: Option<u64> = result.leader_silent_ms,
-            },
-        ),
-        table: Table::from_fields(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
-    }
+    let item = object! {
+        to_node_id: u64 = result.to,
+        to: &str = &result.name,
+        term: u64 = result.term,
+        changed: bool = result.changed,
+        elected: bool = result.elected,
+        leader_silent_ms: Option<u64> = result.leader_silent_ms,
+    };
+    let table = Table::from_fields(lang, vec![(Phrase("outcome"), lang.say(&say).into())]);
+    Report::one("failover", "failover", item, table)
 }
 
 #[cfg(test)]

@@ -1,18 +1,17 @@
 //! `plantao gateway open|close|show`: the failover gateway, through which staff and programs reach another unit.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::input;
 use crate::monitoring::status;
 use crate::monitoring::status::gateway::{gateway_json, unit_readiness_lines};
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
-use plantao_json::Object;
 use plantao_messages::say;
 use plantao_proto::admin::v1::{Door, GetStatusResponse, NodeRole, OpenDoorRequest};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::PathBuf;
 
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
@@ -60,7 +59,7 @@ pub(crate) struct OpenArgs {
     certificate_key: Option<PathBuf>,
 }
 
-pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let lang = session.out.lang;
     let mut remarks = Vec::new();
@@ -74,8 +73,8 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
             let relying: Vec<&str> =
                 units.filter(|unit| unit.lack == "no-page" && unit.browsers > 0).map(|unit| &*unit.node_name).collect();
             if !relying.is_empty() {
-                session.out.print_translated_note(&say!(lang, "gateway-in-use", units = relying.join(", ")));
-                session.confirm_yes_or_no(yes, &say!(lang, "gateway-close-anyway"))?;
+                session.note(text!("gateway-in-use", units = relying.join(", ")));
+                session.confirm(yes, &text!("gateway-close-anyway"))?;
             }
             node.close_door().await.map_err(Failure::from_admin_error)?.door
         }
@@ -84,7 +83,7 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
             // If the gateway never opened, its settings come from a failed attempt and are not reused.
             let previous = status.door.filter(|gateway| gateway.open || gateway.certificate_not_after_ms != 0);
             let request = build_open_request(args, previous.clone().unwrap_or_default())?;
-            session.out.print_translated_note(&say!(lang, "gateway-opening", node = status.node_name));
+            session.note(text!("gateway-opening", node = status.node_name));
             let opened = node.open_door(request).await.map_err(Failure::from_leadership_error)?;
             let settings = |gateway: Option<Door>| gateway.map(|gateway| Door { units: Vec::new(), ..gateway });
             changed = Some(settings(previous) != settings(opened.door.clone()));
@@ -106,7 +105,7 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
 }
 
 /// Chooses a node with the root key, which alone can decrypt the gateway's secrets. Prefers the leader, which is most up to date.
-async fn choose_node_with_root_key(cluster: &Cluster) -> Result<(AdminNode, GetStatusResponse), Failure> {
+async fn choose_node_with_root_key(cluster: &Cluster) -> Result<(AdminNode, GetStatusResponse)> {
     let probes = status::poll_status(cluster).await;
     let why = status::first_error(&probes);
     let answers =
@@ -115,7 +114,7 @@ async fn choose_node_with_root_key(cluster: &Cluster) -> Result<(AdminNode, GetS
     chosen.map(|(admin, status)| (admin.clone(), status)).ok_or(Failure::Connect { why })
 }
 
-fn build_open_request(args: OpenArgs, previous: Door) -> Result<OpenDoorRequest, Failure> {
+fn build_open_request(args: OpenArgs, previous: Door) -> Result<OpenDoorRequest> {
     let read =
         |file: Option<PathBuf>| file.map_or(Ok(String::new()), |file| input::read_text_file(&file, FILE_BYTES_MAX));
     let is_supplied = args.certificate.is_some();
@@ -161,6 +160,6 @@ fn gateway_report(gateway: &Door, session: &Session) -> Report {
         (!gateway.caa_record.is_empty()).then(|| say!(lang, "gateway-caa-record", record = gateway.caa_record)),
     );
     footer.extend(unit_readiness_lines(gateway, lang));
-    let table = Table { footer, ..Table::new(Vec::new(), Vec::new()) };
-    Report { kind: "door", head: Object::default(), items: Items::One("door", gateway_json(gateway)), table }
+    let table = Table::default().with_footer(footer);
+    Report::one("door", "door", gateway_json(gateway), table)
 }

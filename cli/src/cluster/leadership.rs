@@ -2,15 +2,15 @@
 //! scheduled switchover. The cluster checks whether each change is allowed.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::Cluster;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use plantao_proto::admin::v1::{NodeMaintenance, Nothing, ScheduledSwitchover, SetLeadPolicyRequest};
@@ -97,7 +97,7 @@ pub(crate) enum MaintenanceCommand {
 }
 
 /// Runs a command about one node.
-pub(crate) async fn run_node_command(command: NodeCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_node_command(command: NodeCommand, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let status = fetch_status(&cluster).await?;
     let (change, message, consent) = match command {
@@ -121,7 +121,7 @@ pub(crate) async fn run_node_command(command: NodeCommand, session: &Session) ->
 }
 
 /// Pauses automatic changes of leader.
-pub(crate) async fn pause_automation(args: TimedChangeArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn pause_automation(args: TimedChangeArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let at = session.zone.parse_future(&args.until)?;
     let message = text!("lead-paused", until = session.zone.format_minute(at, session.out.lang));
@@ -135,21 +135,21 @@ pub(crate) async fn pause_automation(args: TimedChangeArgs, session: &Session) -
 }
 
 /// Ends a pause.
-pub(crate) async fn resume_automation(consent: ConfirmationArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn resume_automation(consent: ConfirmationArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let wanted = PolicyChange { change: Change::Resume(Nothing {}), message: text!("lead-resumed"), consent };
     change_policy(&cluster, session, &label, wanted).await
 }
 
 /// Begins or ends the maintenance of one node, or of the whole cluster.
-pub(crate) async fn run_maintenance_command(command: MaintenanceCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_maintenance_command(command: MaintenanceCommand, session: &Session) -> Result<Exit> {
     match command {
         MaintenanceCommand::Start(args) => start_maintenance(args, session).await,
         MaintenanceCommand::Stop(args) => stop_maintenance(args, session).await,
     }
 }
 
-async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Result<Exit, Failure> {
+async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let TimedChangeArgs { until, consent } = args.window;
     let until_ms = session.zone.parse_future(&until)?;
@@ -170,14 +170,14 @@ async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Res
         return Err(Failure::Refused { code: code::NO_CANDIDATE, why, help: None });
     }
     session.out.print_report(&summary.report(session.out.lang, changed))?;
-    session.out.print_note(&text!("lead-may-switch-off", node));
+    session.note(text!("lead-may-switch-off", node));
     Ok(Exit::Done)
 }
 
 async fn stop_maintenance(
     MaintenanceStopArgs { node, wait, consent }: MaintenanceStopArgs,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let Some(node) = node else {
         let wanted = PolicyChange {
@@ -207,10 +207,8 @@ async fn stop_maintenance(
         };
         return Err(Failure::Refused { code: code::NOT_BACK, why: why.to_string(), help: None });
     }
-    session.out.print_report(
-        &PolicyChangeSummary { action: "maintenance_stop", ..summary }.report(session.out.lang, changed),
-    )?;
-    Ok(Exit::Done)
+    let summary = PolicyChangeSummary { action: "maintenance_stop", ..summary };
+    session.print_result(&summary.report(session.out.lang, changed))
 }
 
 /// Whether the status meets `condition` within `limit`.
@@ -232,7 +230,7 @@ pub(crate) async fn schedule_switchover(
     reason: String,
     yes: bool,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let at_ms = session.zone.parse_future(at)?;
     let (to_node_id, to) = match to {
@@ -251,7 +249,7 @@ pub(crate) async fn schedule_switchover(
 }
 
 /// Cancels the scheduled switchover.
-pub(crate) async fn cancel_scheduled_switchover(consent: ConfirmationArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn cancel_scheduled_switchover(consent: ConfirmationArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let wanted =
         PolicyChange { change: Change::CancelSchedule(Nothing {}), message: text!("lead-schedule-cancelled"), consent };
@@ -265,13 +263,13 @@ struct PolicyChange {
 }
 
 impl PolicyChange {
-    fn confirm(&self, session: &Session, label: &str) -> Result<(), Failure> {
-        session.out.print_note(&text!("cli-planned", say = self.message));
+    fn confirm(&self, session: &Session, label: &str) -> Result<()> {
+        session.note(text!("cli-planned", say = self.message));
         session.confirm(self.consent.yes, &text!("cli-ask", label))
     }
 
     /// Sends the change to the leader. Also returns whether it changed anything.
-    async fn send(self, cluster: &Cluster) -> Result<(PolicyChangeSummary, bool), Failure> {
+    async fn send(self, cluster: &Cluster) -> Result<(PolicyChangeSummary, bool)> {
         let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
         let summary = PolicyChangeSummary::new(&self.change);
         let request = SetLeadPolicyRequest { reason: self.consent.reason, change: Some(self.change) };
@@ -279,27 +277,21 @@ impl PolicyChange {
     }
 }
 
-async fn fetch_status(cluster: &Cluster) -> Result<ClusterStatus, Failure> {
+async fn fetch_status(cluster: &Cluster) -> Result<ClusterStatus> {
     let probes = status::poll_status(cluster).await;
     ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })
 }
 
-fn find_member(status: &ClusterStatus, text: &str) -> Result<(u64, String), Failure> {
+fn find_member(status: &ClusterStatus, text: &str) -> Result<(u64, String)> {
     let member = status.find_member(text);
     let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })?;
     Ok((member.node_id, member.name.clone()))
 }
 
-async fn change_policy(
-    cluster: &Cluster,
-    session: &Session,
-    label: &str,
-    wanted: PolicyChange,
-) -> Result<Exit, Failure> {
+async fn change_policy(cluster: &Cluster, session: &Session, label: &str, wanted: PolicyChange) -> Result<Exit> {
     wanted.confirm(session, label)?;
     let (summary, changed) = wanted.send(cluster).await?;
-    session.out.print_report(&summary.report(session.out.lang, changed))?;
-    Ok(Exit::Done)
+    session.print_result(&summary.report(session.out.lang, changed))
 }
 
 /// The fields of a change in JSON.
@@ -335,12 +327,8 @@ impl PolicyChangeSummary {
             node_id: Option<u64> = self.node_id,
             at: Option<String> = self.at_ms.and_then(time::rfc3339),
         };
-        Report {
-            kind: "lead_policy",
-            head: Object::default(),
-            items: Items::One("lead_policy", value),
-            table: Table::from_fields(lang, vec![(Phrase("outcome"), lang.localize(word).into())]),
-        }
+        let table = Table::from_fields(lang, vec![(Phrase("outcome"), lang.localize(word).into())]);
+        Report::one("lead_policy", "lead_policy", value, table)
     }
 }
 

@@ -6,19 +6,19 @@
 //! ```
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::servers::{PolledServers, Server};
 use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::topology::Topology;
 use plantao_client::{Cluster, Error};
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, Process, RestartProcessRequest};
-use plantao_text::{Phrase, Text};
+use plantao_text::{Phrase, Text, text};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -77,7 +77,7 @@ struct RollingRestart<'a> {
     lang: Lang,
 }
 
-pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let lang = session.out.lang;
     let run = RollingRestart {
@@ -100,7 +100,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
             step.outcome = RestartOutcome::Skipped;
             continue;
         }
-        session.print_hint(&say!(lang, "process-restarting", name = step.label(lang)));
+        session.hint(text!("process-restarting", name = step.label(lang)));
         step.outcome = run.run_step(step).await?;
         exit = match step.outcome {
             RestartOutcome::Refused(_) => Exit::Refused,
@@ -114,15 +114,11 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
 
 fn print_plan(steps: &[RestartStep<'_>], servers: &PolledServers, session: &Session) {
     let lang = session.out.lang;
-    session.print_hint(&say!(
-        lang,
-        "process-plan",
-        names = Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")
-    ));
+    session.hint(text!("process-plan", names = Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")));
     for member in steps.iter().filter(|step| step.is_node()).map(|step| &step.server.member) {
         let answers = servers.all.iter().filter_map(|server| server.answer.as_ref()).map(|(_, status)| status);
         if is_node_indispensable(member.node_id, &servers.status, answers) {
-            session.print_hint(&say!(lang, "process-pauses", name = member.name));
+            session.hint(text!("process-pauses", name = member.name));
         }
     }
 }
@@ -160,7 +156,7 @@ impl RestartStep<'_> {
 
 impl RollingRestart<'_> {
     /// Fails unless every chosen node is reachable, so that no restart begins that cannot finish.
-    async fn plan_steps<'a>(&self, servers: &'a PolledServers) -> Result<Vec<RestartStep<'a>>, Failure> {
+    async fn plan_steps<'a>(&self, servers: &'a PolledServers) -> Result<Vec<RestartStep<'a>>> {
         let mut chosen = match &self.args.node {
             Some(name) => vec![servers.find(name)?],
             None => Vec::from_iter(&servers.all),
@@ -197,7 +193,7 @@ impl RollingRestart<'_> {
         Ok(steps)
     }
 
-    async fn run_step(&self, step: &RestartStep<'_>) -> Result<RestartOutcome, Failure> {
+    async fn run_step(&self, step: &RestartStep<'_>) -> Result<RestartOutcome> {
         let until = Instant::now() + SETTLE_TIME_MAX;
         let run = loop {
             match self.run_id_if_safe_to_restart(step).await {
@@ -330,6 +326,6 @@ impl RollingRestart<'_> {
             table.footer.extend(why);
         }
         table.footer.extend(steps.is_empty().then(|| say!(lang, "process-nothing-outdated")));
-        Report { kind: "restart", head: Object::default(), items: Items::Many("steps", values), table }
+        Report::many("restart", "steps", values, table)
     }
 }

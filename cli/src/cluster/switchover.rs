@@ -4,16 +4,16 @@
 use crate::cluster::leadership;
 use crate::cluster::leadership::ConfirmationArgs;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status::{ClusterStatus, StatusFormatter};
 use crate::monitoring::{history, status};
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::Cluster;
 use plantao_client::services::TransferError;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetHistoryRequest, TransferLeadershipRequest, TransferLeadershipResponse};
 use plantao_text::{Phrase, Text, text};
@@ -52,7 +52,7 @@ pub(crate) struct FailbackArgs {
     yes: bool,
 }
 
-pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<Exit> {
     if let Some(SwitchoverCommand::Cancel(consent)) = args.command.take() {
         return leadership::cancel_scheduled_switchover(consent, session).await;
     }
@@ -65,14 +65,14 @@ pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<E
 }
 
 /// Runs a failback: a switchover to the node that the cluster prefers as its leader.
-pub(crate) async fn failback(args: FailbackArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn failback(args: FailbackArgs, session: &Session) -> Result<Exit> {
     let FailbackArgs { expect_leader, reason, yes } = args;
     let args = SwitchoverArgs { command: None, to: None, expect_leader, at: None, reason, yes };
     let is_failback = true;
     transfer_leadership(args, is_failback, session).await
 }
 
-async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Session) -> Result<Exit, Failure> {
+async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
     let status_before = print_status(&cluster, session, &label, &text!("cli-before")).await?;
@@ -89,7 +89,7 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
     {
         return Err(Failure::UnexpectedLeader { expected: expected.clone(), actual: leader.name });
     }
-    session.out.print_note(&text!(
+    session.note(text!(
         "cli-plan",
         from = leader.name,
         to = to.as_ref().map_or_else(|| say!(session.out.lang, "cli-any-voter"), |member| member.name.clone()),
@@ -116,7 +116,7 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
     let (from, to) = (name(transfer.from_node_id), name(transfer.to_node_id));
     session.out.print_report(&switchover_report(session.out.lang, &transfer, &from, &to))?;
     if transfer.from_node_id != transfer.to_node_id {
-        session.out.print_note(&text!("lead-undo"));
+        session.note(text!("lead-undo"));
     }
     // The switchover is done even if the status after it is unavailable.
     if let Err(failure) = after {
@@ -135,12 +135,7 @@ async fn estimate_interruption(cluster: &Cluster) -> Text {
 }
 
 /// Prints the cluster's status on standard error, before or after the switchover.
-async fn print_status(
-    cluster: &Cluster,
-    session: &Session,
-    label: &str,
-    moment: &Text,
-) -> Result<ClusterStatus, Failure> {
+async fn print_status(cluster: &Cluster, session: &Session, label: &str, moment: &Text) -> Result<ClusterStatus> {
     let probes = status::poll_status(cluster).await;
     let status = ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
     if !session.out.format.is_json() && !session.out.quiet {
@@ -160,24 +155,18 @@ fn switchover_report(lang: Lang, done: &TransferLeadershipResponse, from: &str, 
     } else {
         text!("lead-leads-already", node = to)
     };
-    Report {
-        kind: "switchover",
-        head: Object::default(),
-        items: Items::One(
-            "switchover",
-            object! {
-                from_node_id: u64 = done.from_node_id,
-                from: &str = from,
-                to_node_id: u64 = done.to_node_id,
-                to: &str = to,
-                changed: bool = moved,
-                term: u64 = done.term,
-                took_ms: u64 = done.took_ms,
-                write_gap_ms: u64 = done.gap_ms,
-            },
-        ),
-        table: Table::from_fields(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
-    }
+    let item = object! {
+        from_node_id: u64 = done.from_node_id,
+        from: &str = from,
+        to_node_id: u64 = done.to_node_id,
+        to: &str = to,
+        changed: bool = moved,
+        term: u64 = done.term,
+        took_ms: u64 = done.took_ms,
+        write_gap_ms: u64 = done.gap_ms,
+    };
+    let table = Table::from_fields(lang, vec![(Phrase("outcome"), lang.say(&say).into())]);
+    Report::one("switchover", "switchover", item, table)
 }
 
 #[cfg(test)]

@@ -1,12 +1,12 @@
 //! `plantao token create`: a single-use token with which a node joins. It is shown once, and only on standard output.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use crate::time;
 use clap::{Args, Subcommand};
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_proto::admin::v1::CreateJoinTokenRequest;
 use plantao_text::{Phrase, text};
 
@@ -31,7 +31,7 @@ pub(crate) struct CreateArgs {
     yes: bool,
 }
 
-pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit> {
     let TokenCommand::Create(args) = command;
     let (cluster, label) = session.admin_cluster_and_label()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
@@ -42,21 +42,14 @@ pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit
         lifetime_ms: args.hours.saturating_mul(HOUR_MS),
     };
     let created = leader.create_join_token(request).await?;
-    session.out.print_report(&Report {
-        kind: "join_token",
-        head: Object::default(),
-        items: Items::One(
-            "join_token",
-            object! { token: &str = &created.token, not_after: Option<String> = time::rfc3339(created.not_after_ms) },
-        ),
-        table: Table::from_fields(
-            session.out.lang,
-            vec![
-                (Phrase("token"), created.token.as_str().into()),
-                (Phrase("not-after"), session.zone.format_minute(created.not_after_ms, session.out.lang).into()),
-            ],
-        ),
-    })?;
-    session.out.print_note(&text!("cli-token-once"));
+    let item =
+        object! { token: &str = &created.token, not_after: Option<String> = time::rfc3339(created.not_after_ms) };
+    let fields = vec![
+        (Phrase("token"), created.token.as_str().into()),
+        (Phrase("not-after"), session.zone.format_minute(created.not_after_ms, session.out.lang).into()),
+    ];
+    let table = Table::from_fields(session.out.lang, fields);
+    session.out.print_report(&Report::one("join_token", "join_token", item, table))?;
+    session.note(text!("cli-token-once"));
     Ok(Exit::Done)
 }

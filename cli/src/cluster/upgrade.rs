@@ -2,14 +2,14 @@
 //! checks the preconditions. This module shows them, asks for confirmation, and sends the request to the leader.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::{ConfirmationSubject, Session};
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{FinalizeUpgradeRequest, GetUpgradeResponse, NodeProgram, Warning};
 use plantao_text::{Phrase, Text, text};
@@ -35,7 +35,7 @@ pub(crate) struct FinalizeArgs {
     confirm: Option<String>,
 }
 
-pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Exit> {
     match command {
         UpgradeCommand::Status => {
             let cluster = session.admin_cluster()?;
@@ -44,15 +44,14 @@ pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Ex
                 probes.iter().find_map(|one| status::unserved_format_level_warning(one.answer.as_ref().ok()?));
             let lang = session.out.lang;
             let (_, upgrade) = upgrade?;
-            session.out.print_report(&report(&upgrade, unserved, lang, &|ms| session.zone.format_minute(ms, lang)))?;
-            Ok(Exit::Done)
+            session.print_result(&report(&upgrade, unserved, lang, &|ms| session.zone.format_minute(ms, lang)))
         }
         UpgradeCommand::Finalize(args) => finalize_upgrade(args, session).await,
     }
 }
 
 /// Asks the leader. With `--stale` and no leader, it asks all nodes.
-async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(AdminNode, GetUpgradeResponse), Failure> {
+async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(AdminNode, GetUpgradeResponse)> {
     if let Some((leader, _)) = cluster.find_leader().await {
         let answer = leader.get_upgrade().await?;
         return Ok((leader, answer));
@@ -125,20 +124,6 @@ fn report(
         Some(fault) => format!("■ {} → {}", lang.say(fault.problem()), lang.say(fault.fix())),
         None => lang.say(next),
     });
-    let row = |node: &NodeProgram| {
-        let state = node_upgrade_state(node, target);
-        let tone = if state == text!("upgrade-ready") { Tone::Plain } else { Tone::Bad };
-        let or_dash = |text: String| if node.answers { text } else { "–".to_owned() };
-        let role = if node.voter { Phrase("role-voter") } else { Phrase("role-learner") };
-        vec![
-            Cell::from(node.node_id.to_string()),
-            node.name.as_str().into(),
-            lang.localize(role).into(),
-            or_dash(node.version.clone()).into(),
-            or_dash(format!("{}–{}", node.level_min, node.level_max)).into(),
-            Cell { text: lang.say(state), tone },
-        ]
-    };
     let value = |node: &NodeProgram| {
         object! {
             node_id: u64 = node.node_id,
@@ -151,31 +136,33 @@ fn report(
             ready: bool = node_upgrade_state(node, target) == text!("upgrade-ready"),
         }
     };
-    let columns = vec![
-        Column::number(Phrase("id")),
-        Column::left(Phrase("node")),
-        Column::left(Phrase("role")),
-        Column::left(Phrase("version")),
-        Column::left(Phrase("levels")),
-        Column::left(Phrase("state")),
-    ];
-    Report {
-        kind: "upgrade",
-        head: object! {
-            cluster_name: &str = &upgrade.cluster_name,
-            level: u32 = upgrade.level,
-            raised_at: Option<String> = (upgrade.raised_ms != 0).then(|| time::rfc3339(upgrade.raised_ms)).flatten(),
-            reason: Option<&String> = (upgrade.raised_ms != 0).then_some(&upgrade.reason),
-            common_level_max: Option<u32> = common,
-            can_finalize_to: Option<u32> = can_end,
-            waits_for: &[String] = &waiting,
-        },
-        items: Items::Many("nodes", upgrade.nodes.iter().map(value).collect()),
-        table: Table { footer, ..Table::new(columns, upgrade.nodes.iter().map(row).collect()) },
-    }
+    let head = object! {
+        cluster_name: &str = &upgrade.cluster_name,
+        level: u32 = upgrade.level,
+        raised_at: Option<String> = time::rfc3339_if_set(upgrade.raised_ms),
+        reason: Option<&String> = (upgrade.raised_ms != 0).then_some(&upgrade.reason),
+        common_level_max: Option<u32> = common,
+        can_finalize_to: Option<u32> = can_end,
+        waits_for: &[String] = &waiting,
+    };
+    let or_dash = |node: &NodeProgram, text: String| if node.answers { text } else { "–".to_owned() };
+    let table = Table::of(&upgrade.nodes)
+        .number(Phrase("id"), |node| node.node_id.to_string())
+        .left(Phrase("node"), |node| &node.name)
+        .left(Phrase("role"), |node| {
+            lang.localize(if node.voter { Phrase("role-voter") } else { Phrase("role-learner") })
+        })
+        .left(Phrase("version"), |node| or_dash(node, node.version.clone()))
+        .left(Phrase("levels"), |node| or_dash(node, format!("{}–{}", node.level_min, node.level_max)))
+        .left(Phrase("state"), |node| {
+            let state = node_upgrade_state(node, target);
+            Cell { tone: if state == text!("upgrade-ready") { Tone::Plain } else { Tone::Bad }, text: lang.say(state) }
+        })
+        .with_footer(footer);
+    Report::many("upgrade", "nodes", upgrade.nodes.iter().map(value), table).with_head(head)
 }
 
-async fn finalize_upgrade(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure> {
+async fn finalize_upgrade(args: FinalizeArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let (node, seen) = fetch_upgrade_state(&cluster, session).await?;
     // If some node does not support this level, the dry run below names that node.
@@ -201,14 +188,13 @@ async fn finalize_upgrade(args: FinalizeArgs, session: &Session) -> Result<Exit,
         let done = node.finalize_upgrade(request).await.map_err(Failure::from_admin_error)?;
         (done.level, done.changed)
     };
-    session.out.print_report(&finalize_report(
+    session.print_result(&finalize_report(
         session.out.lang,
         seen.level,
         level,
         (to > seen.level).then_some(to),
         changed,
-    ))?;
-    Ok(Exit::Done)
+    ))
 }
 
 fn finalize_report(lang: Lang, old_level: u32, level: u32, requested_level: Option<u32>, changed: bool) -> Report {
@@ -217,26 +203,15 @@ fn finalize_report(lang: Lang, old_level: u32, level: u32, requested_level: Opti
         Some(to) if to > level => text!("upgrade-would-do"),
         _ => text!("upgrade-already-so", level),
     };
-    Report {
-        kind: "upgrade_finalize",
-        head: Object::default(),
-        items: Items::One(
-            "upgrade_finalize",
-            object! {
-                level_before: u32 = old_level,
-                level: u32 = level,
-                level_asked: u32 = requested_level.unwrap_or(level),
-                changed: bool = changed,
-            },
-        ),
-        table: Table::from_fields(
-            lang,
-            vec![
-                (Phrase("outcome"), lang.say(say).into()),
-                (Phrase("levels"), format!("{old_level} → {level}").into()),
-            ],
-        ),
-    }
+    let item = object! {
+        level_before: u32 = old_level,
+        level: u32 = level,
+        level_asked: u32 = requested_level.unwrap_or(level),
+        changed: bool = changed,
+    };
+    let fields =
+        vec![(Phrase("outcome"), lang.say(say).into()), (Phrase("levels"), format!("{old_level} → {level}").into())];
+    Report::one("upgrade_finalize", "upgrade_finalize", item, Table::from_fields(lang, fields))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ mod groups;
 use crate::exit::Exit;
 use crate::help::examples::Examples;
 use clap::Command;
+use itertools::Itertools;
 use plantao_messages::{Lang, say};
 use plantao_messages_help::{localize, localize_usage, usage_error_in_portuguese};
 use plantao_text::{Phrase, code};
@@ -26,11 +27,8 @@ const USUAL_EXITS: [Exit; 8] = [
 
 /// Returns the command tree for shell completion, with every option visible on every command.
 pub(crate) fn completion_tree(root: Command, lang: Lang) -> Command {
-    localize(root, lang, &|path, _| {
-        examples::all_examples()
-            .find(|examples| examples.path == path)
-            .map(|examples| examples_and_exit_codes(examples, lang))
-    })
+    let find = |path: &str| examples::all_examples().find(|examples| examples.path == path);
+    localize(root, lang, &|path, _| Some(examples_and_exit_codes(find(path)?, lang)))
 }
 
 /// Returns the command tree for help pages, with global options on the first page only.
@@ -51,10 +49,9 @@ pub(crate) fn help_page_for(root: Command, arguments: &[OsString], lang: Lang) -
             command = below.clone();
         }
     }
-    if command.get_name() == "plantao" {
-        groups::daily_help_page(&command, lang)
-    } else {
-        command.render_help().to_string()
+    match command.get_name() {
+        "plantao" => groups::daily_help_page(&command, lang),
+        _ => command.render_help().to_string(),
     }
 }
 
@@ -66,18 +63,14 @@ fn hide_global_options(command: Command, globals: &[String]) -> Command {
 
 fn examples_and_exit_codes(examples: &Examples, lang: Lang) -> String {
     let mut text = format!("{}:\n", lang.localize(Phrase("help-page-examples")));
-    for example in examples.lines {
-        text.push_str(&format!("  {example}\n"));
-    }
+    text.extend(examples.lines().map(|example| format!("  {example}\n")));
     text.push_str(&format!("\n{}:\n", lang.localize(Phrase("help-page-exits"))));
     let (usual, special): (Vec<Exit>, Vec<Exit>) =
-        examples.exits.iter().copied().partition(|exit| !examples.path.is_empty() && USUAL_EXITS.contains(exit));
-    for exit in special {
-        text.push_str(&format!("  {:>3}  {}\n", exit.code(), exit.meaning(lang)));
-    }
+        examples.exits().partition(|exit| !examples.path.is_empty() && USUAL_EXITS.contains(exit));
+    text.extend(special.iter().map(|exit| format!("  {:>3}  {}\n", exit.code(), exit.meaning(lang))));
     if !usual.is_empty() {
-        let codes = Vec::from_iter(usual.iter().map(|exit| exit.code().to_string()));
-        text.push_str(&format!("    {}\n", say!(lang, "help-usual-exits", codes = codes.join(", "))));
+        let codes = usual.iter().map(|exit| exit.code()).join(", ");
+        text.push_str(&format!("    {}\n", say!(lang, "help-usual-exits", codes)));
     }
     if !examples.path.is_empty() {
         text.push_str(&format!("\n{}", lang.localize(Phrase("help-page-globals-are"))));

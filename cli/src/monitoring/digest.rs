@@ -3,9 +3,9 @@
 //! Nodes apply at their own pace, so they are asked again until all of them were seen at one common index.
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::monitoring::status;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::{Session, ids};
 use clap::Args;
 use plantao_json::object;
@@ -86,17 +86,6 @@ impl DigestComparison {
             DigestVerdict::Undecided => self.last.values().filter_map(|answer| answer.as_ref().ok()).collect(),
         };
         let tone = if matches!(verdict, DigestVerdict::Differ(_)) { Tone::Bad } else { Tone::Plain };
-        let rows = shown_digests.iter().map(|one| {
-            let name = self.names.get(&one.node_id).cloned();
-            vec![
-                Cell { text: name.unwrap_or_else(|| one.node_id.to_string()), tone },
-                one.applied_index.to_string().into(),
-                one.rows.to_string().into(),
-                ids::hex(&one.content).chars().take(16).collect::<String>().into(),
-                ids::hex(&one.chain).chars().take(16).collect::<String>().into(),
-                one.engine.as_str().into(),
-            ]
-        });
         let values = shown_digests.iter().map(|one| {
             object! {
                 node_id: u64 = one.node_id,
@@ -114,30 +103,26 @@ impl DigestComparison {
             DigestVerdict::Undecided => ("not_compared", None),
         };
         let silent: Vec<_> = self.last.iter().filter(|(_, answer)| answer.is_err()).map(|(at, _)| at).collect();
-        Report {
-            kind: "digest",
-            head: object! {
-                outcome: &str = outcome,
-                index: Option<u64> = index,
-                silent_endpoints: &[&String] = &silent,
-            },
-            items: Items::Many("nodes", values.collect()),
-            table: Table::new(
-                vec![
-                    Column::left(Phrase("node")),
-                    Column::number(Phrase("index")),
-                    Column::number(Phrase("rows")),
-                    Column::left(Phrase("content")),
-                    Column::left(Phrase("chain")),
-                    Column::left(Phrase("engine")),
-                ],
-                rows.collect(),
-            ),
-        }
+        let head = object! {
+            outcome: &str = outcome,
+            index: Option<u64> = index,
+            silent_endpoints: &[&String] = &silent,
+        };
+        let table = Table::of(&shown_digests)
+            .left(Phrase("node"), |one| Cell {
+                text: self.names.get(&one.node_id).cloned().unwrap_or_else(|| one.node_id.to_string()),
+                tone,
+            })
+            .number(Phrase("index"), |one| one.applied_index.to_string())
+            .number(Phrase("rows"), |one| one.rows.to_string())
+            .left(Phrase("content"), |one| format!("{:.16}", ids::hex(&one.content)))
+            .left(Phrase("chain"), |one| format!("{:.16}", ids::hex(&one.chain)))
+            .left(Phrase("engine"), |one| &one.engine);
+        Report::many("digest", "nodes", values, table).with_head(head)
     }
 }
 
-pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let until = Instant::now() + Duration::from_secs(args.wait);
     let mut comparison = DigestComparison::default();
@@ -175,11 +160,11 @@ pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Fai
     match verdict {
         DigestVerdict::Differ(index) => Err(Failure::DigestsDiffer { index }),
         DigestVerdict::Equal { index, nodes } => {
-            session.out.print_note(&text!("cli-digests-equal", nodes, index));
+            session.note(text!("cli-digests-equal", nodes, index));
             Ok(if missing { Exit::Partial } else { Exit::Done })
         }
         DigestVerdict::Undecided => {
-            session.out.print_note(&text!("cli-digests-not-compared", nodes = answering));
+            session.note(text!("cli-digests-not-compared", nodes = answering));
             Ok(Exit::GoalNotMet)
         }
     }

@@ -2,9 +2,9 @@
 //! its node id, because a context need not list public and admin addresses in the same order.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::health;
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::{Args, ValueEnum};
 use futures_util::StreamExt as _;
@@ -12,7 +12,7 @@ use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_proto::admin::v1::{GetHealthResponse, NodeRole};
 use plantao_proto::public::v1::{ListUnitsRequest, Page};
 use plantao_text::Phrase;
@@ -44,7 +44,7 @@ enum EndpointPlane {
     Admin,
 }
 
-pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let probes = health::probe_all(&cluster).await;
     let answers: Vec<_> = probes.iter().filter_map(|probe| Some((probe.address(), probe.answer()?))).collect();
@@ -70,12 +70,8 @@ pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, F
     };
     let address = leader_address.ok_or(Failure::NoLeader)?;
     if session.out.format.is_json() {
-        session.out.print_report(&Report {
-            kind: "endpoint",
-            head: Object::default(),
-            items: Items::One("endpoint", object! { address: &str = &address }),
-            table: Table::from_fields(session.out.lang, vec![(Phrase("address"), address.into())]),
-        })?;
+        let table = Table::from_fields(session.out.lang, vec![(Phrase("address"), address.as_str().into())]);
+        session.out.print_report(&Report::one("endpoint", "endpoint", object! { address: &str = &address }, table))?;
     } else {
         session.out.write_raw(format!("{}\n", crate::output::escape::sanitize(&address)).as_bytes())?;
     }
@@ -98,7 +94,7 @@ fn rank_nodes_for_role(nodes: &[&GetHealthResponse], role: EndpointRole) -> Vec<
 }
 
 /// Returns the public address of the first node in `wanted` that has one. Each endpoint is asked for its node id.
-async fn find_public_address(cluster: &Cluster, wanted: &[u64]) -> Result<String, Failure> {
+async fn find_public_address(cluster: &Cluster, wanted: &[u64]) -> Result<String> {
     let mut addresses = Vec::new();
     let mut last = None;
     let once = cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });

@@ -2,7 +2,7 @@
 //! Each node reports what it saw itself, so several nodes may report the same change.
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::output::Format;
 use crate::output::json;
 use crate::session::Session;
@@ -36,7 +36,7 @@ struct ReportedEvent {
     event: Event,
 }
 
-pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let nodes = cluster.admin_nodes().to_vec();
     let mut events_left = args.count.unwrap_or(u64::MAX);
@@ -57,7 +57,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
             return Err(Failure::Connect { why: silent.into_iter().map(|(_, why)| why).next().unwrap_or_default() });
         }
         for (address, why) in silent {
-            session.out.print_note(&text!("health-lost", address, why));
+            session.note(text!("health-lost", address, why));
         }
         events.sort_by_key(sort_key);
         for reported in events.iter().take(usize::try_from(events_left).unwrap_or(usize::MAX)) {
@@ -65,7 +65,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
         }
         return Ok(Exit::Done);
     }
-    session.out.print_note(&text!("health-following", nodes = nodes.len()));
+    session.note(text!("health-following", nodes = nodes.len()));
     let (sender, mut receiver) = mpsc::channel(BUFFERED_EVENTS_MAX);
     let mut following = JoinSet::new();
     for node in nodes {
@@ -78,7 +78,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
                 print_event(session, &reported)?;
                 events_left -= 1;
             }
-            Some(Err((address, why))) => session.out.print_note(&text!("health-lost", address, why)),
+            Some(Err((address, why))) => session.note(text!("health-lost", address, why)),
             None => break,
         }
     }
@@ -129,7 +129,7 @@ async fn forward_node_events(
     }
 }
 
-fn print_event(session: &Session, reported: &ReportedEvent) -> Result<(), Failure> {
+fn print_event(session: &Session, reported: &ReportedEvent) -> Result<()> {
     session.out.write_raw(format_line(session.out.format, session.out.lang, &session.zone, reported).as_bytes())
 }
 

@@ -1,11 +1,11 @@
 //! `plantao health`: asks each admin endpoint whether its node is healthy. The request is small and fast, for monitoring probes.
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::failure::{Failure, Result, error_chain};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::Session;
 use plantao_client::Cluster;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, format_decimal};
 use plantao_net::time::millis;
 use plantao_proto::admin::v1::GetHealthResponse;
@@ -20,7 +20,7 @@ pub(crate) struct HealthProbe {
     answer: Result<GetHealthResponse, String>,
 }
 
-pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let probes = probe_all(&cluster).await;
     if probes.iter().all(|probe| probe.answer.is_err()) {
@@ -99,35 +99,24 @@ fn health_report(probes: &[HealthProbe], lang: Lang) -> Report {
             error: Option<String> = Some(probe.error_text(Lang::En)).filter(|error| !error.is_empty()),
         }
     });
-    let rows = probes.iter().map(|probe| {
-        let (mark, word, tone) = match (probe.is_healthy(), &probe.answer) {
-            (true, _) => ('●', Phrase("yes"), Tone::Good),
-            (false, Ok(_)) => ('▲', Phrase("no"), Tone::Warn),
-            (false, Err(_)) => ('■', Phrase("no"), Tone::Bad),
-        };
-        let name = probe.answer().map_or("–", |answer| answer.node_name.as_str());
-        let error = probe.error_text(lang);
-        vec![
-            Cell { text: format!("{mark} {}", probe.address), tone },
-            name.into(),
-            lang.localize(word).into(),
-            format!("{} ms", format_decimal(lang, probe.latency.as_secs_f64() * 1_000.0, 1)).into(),
-            if error.is_empty() { "–".into() } else { error.into() },
-        ]
-    });
-    let columns = vec![
-        Column::left(Phrase("address")),
-        Column::left(Phrase("node")),
-        Column::left(Phrase("health-healthy")),
-        Column::number(Phrase("health-took")),
-        Column::left(Phrase("errors")),
-    ];
-    Report {
-        kind: "health",
-        head: Object::default(),
-        items: Items::Many("endpoints", items.collect()),
-        table: Table::new(columns, rows.collect()),
-    }
+    let table = Table::of(probes)
+        .left(Phrase("address"), |probe| {
+            let (mark, tone) = match probe.answer {
+                _ if probe.is_healthy() => ('●', Tone::Good),
+                Ok(_) => ('▲', Tone::Warn),
+                Err(_) => ('■', Tone::Bad),
+            };
+            Cell { text: format!("{mark} {}", probe.address), tone }
+        })
+        .left(Phrase("node"), |probe| probe.answer().map_or("–", |answer| answer.node_name.as_str()))
+        .left(Phrase("health-healthy"), |probe| Cell::yes_or_no(lang, probe.is_healthy()))
+        .number(Phrase("health-took"), |probe| {
+            format!("{} ms", format_decimal(lang, probe.latency.as_secs_f64() * 1_000.0, 1))
+        })
+        .left(Phrase("errors"), |probe| {
+            Some(probe.error_text(lang)).filter(|text| !text.is_empty()).unwrap_or("–".into())
+        });
+    Report::many("health", "endpoints", items, table)
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! `plantao history`: each change of leader and each outage, as the nodes have recorded them.
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::failure::{Failure, Result, error_chain};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::Session;
 use crate::time;
 use crate::time::Zone;
@@ -35,7 +35,7 @@ pub(crate) struct HistoryArgs {
     limit: u32,
 }
 
-pub(crate) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let since_ms = args.since.as_deref().map(|text| session.zone.parse_past(text)).transpose()?.unwrap_or(0);
     let (history, has_leader) =
@@ -50,7 +50,7 @@ pub(crate) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Fa
 pub(crate) async fn fetch_newest_history(
     cluster: &Cluster,
     request: GetHistoryRequest,
-) -> Result<(GetHistoryResponse, bool), Failure> {
+) -> Result<(GetHistoryResponse, bool)> {
     let nodes = cluster.admin_nodes();
     let results = futures_util::future::join_all(nodes.iter().map(|node| node.get_history(request))).await;
     let mut why = String::new();
@@ -124,30 +124,23 @@ fn history_report(history: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Z
         HistoryEntry::Outage(stoppage) => outage_json(stoppage),
         HistoryEntry::Recovery(recovery) => recovery_json(recovery),
     });
-    let leadership = |word| Column::left(word);
-    let number = |word| Column::number(word);
-    Report {
-        kind: "history",
-        head: object! {
-            node_id: u64 = history.node_id,
-            applied_index: u64 = history.applied_index,
-            leader_id: Option<u64> = (history.leader_id != 0).then_some(history.leader_id),
-        },
-        items: Items::Many("changes", values.collect()),
-        table: Table::new(
-            vec![
-                Column::number(Phrase("term")),
-                Column::left(Phrase("at")),
-                Column::left(Phrase("kind")),
-                leadership(Phrase("lead-path")),
-                leadership(Phrase("lead-cause")),
-                number(Phrase("lead-detection")),
-                number(Phrase("lead-write-gap")),
-                number(Phrase("lead-loss")),
-            ],
-            rows.collect(),
-        ),
-    }
+    let head = object! {
+        node_id: u64 = history.node_id,
+        applied_index: u64 = history.applied_index,
+        leader_id: Option<u64> = (history.leader_id != 0).then_some(history.leader_id),
+    };
+    let columns = vec![
+        Column::number(Phrase("term")),
+        Column::left(Phrase("at")),
+        Column::left(Phrase("kind")),
+        Column::left(Phrase("lead-path")),
+        Column::left(Phrase("lead-cause")),
+        Column::number(Phrase("lead-detection")),
+        Column::number(Phrase("lead-write-gap")),
+        Column::number(Phrase("lead-loss")),
+    ];
+    let table = Table::new(columns, rows.collect());
+    Report::many("history", "changes", values, table).with_head(head)
 }
 
 /// Returns the word for how a node became leader. `None` for a kind that only a newer node knows.
@@ -264,15 +257,12 @@ fn surviving_nodes(recovery: &QuorumRecovery) -> Vec<String> {
 }
 
 fn recovery_row(recovery: &QuorumRecovery, lang: Lang, zone: &Zone) -> Vec<Cell> {
-    let loss = text!(
-        "lead-lost-after",
-        index = recovery.last_index,
-        at = recovery.last_write_ms.map(|at_ms| zone.format_second(at_ms, lang))
-    );
+    let at = recovery.last_write_ms.map(|at_ms| zone.format_second(at_ms, lang));
+    let loss = text!("lead-lost-after", index = recovery.last_index, at);
     vec![
         recovery.last_term.to_string().into(),
         zone.format_second(recovery.at_ms, lang).into(),
-        Cell { text: lang.localize(Phrase("recovery")).to_owned(), tone: Tone::Bad },
+        Cell::phrase(lang, Phrase("recovery"), Tone::Bad),
         format!("– → {}", surviving_nodes(recovery).join(", ")).into(),
         lang.localize(Phrase("lead-majority-lost")).into(),
         dash().into(),

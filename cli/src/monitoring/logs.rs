@@ -2,7 +2,7 @@
 
 use super::servers::PolledServers;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::{Items, Report, Table, escape};
 use crate::session::Session;
 use clap::Args;
@@ -20,7 +20,7 @@ pub(crate) struct LogsArgs {
     lines: u32,
 }
 
-pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit> {
     let servers = PolledServers::fetch(&session.admin_cluster()?, session).await?;
     let lang = session.out.lang;
     let server = servers.find(&args.node)?;

@@ -2,17 +2,17 @@
 
 use super::status;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::input;
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand};
 use futures_util::{StreamExt as _, stream};
 use plantao_client::{AdminNode, Cluster};
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetMailResponse, Mail, MailSecurity, NodeRole, SendTestRequest, SetMailRequest};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 
 const FILE_BYTES_MAX: u64 = 16 << 10;
@@ -64,7 +64,7 @@ pub(crate) struct SetArgs {
     off: bool,
 }
 
-pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let lang = session.out.lang;
     let remark = match command {
@@ -74,7 +74,7 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
                 !cluster.change_mail(build_request(args, session)?).await.map_err(Failure::from_admin_error)?.unchanged;
             session.report_change(mail_settings_report(lang, cluster.mail_settings().await?), changed)?;
             if changed {
-                session.out.print_translated_note(&say!(lang, "cli-mail-set"));
+                session.note(text!("cli-mail-set"));
             }
             return Ok(Exit::Done);
         }
@@ -98,7 +98,7 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
 }
 
 /// Sends a test e-mail from every node, because any node may be the last one that can report an outage.
-async fn send_test_mail_from_all_nodes(cluster: &Cluster, session: &Session) -> Result<Exit, Failure> {
+async fn send_test_mail_from_all_nodes(cluster: &Cluster, session: &Session) -> Result<Exit> {
     let probes = status::poll_status(cluster).await;
     let lang = session.out.lang;
     let status = status::ClusterStatus::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
@@ -120,7 +120,7 @@ async fn send_test_mail_from_all_nodes(cluster: &Cluster, session: &Session) -> 
     let mut outcome = Ok(Exit::Done);
     while let Some((name, result)) = results.next().await {
         match result {
-            Some(Ok(())) => session.out.print_translated_note(&say!(lang, "cli-mail-accepted", node = name)),
+            Some(Ok(())) => session.note(text!("cli-mail-accepted", node = name)),
             Some(Err(error)) => {
                 complain(say!(lang, "claim-test-failed", node = name));
                 outcome = Err(failure_naming_node(name, error));
@@ -145,7 +145,7 @@ fn failure_naming_node(node: &str, mut error: plantao_client::Error) -> Failure 
 }
 
 /// Returns the node with this name, or else the leader.
-async fn choose_node(cluster: &Cluster, node: Option<String>) -> Result<(AdminNode, String), Failure> {
+async fn choose_node(cluster: &Cluster, node: Option<String>) -> Result<(AdminNode, String)> {
     let probes = status::poll_status(cluster).await;
     let answers =
         cluster.admin_nodes().iter().zip(probes).filter_map(|(admin, probes)| Some((admin, probes.answer.ok()?)));
@@ -155,7 +155,7 @@ async fn choose_node(cluster: &Cluster, node: Option<String>) -> Result<(AdminNo
     Ok((admin.clone(), status.node_name))
 }
 
-fn build_request(args: SetArgs, session: &Session) -> Result<SetMailRequest, Failure> {
+fn build_request(args: SetArgs, session: &Session) -> Result<SetMailRequest> {
     // With `--smtp`, the login is part of the new mail server. A password alone is sent too, so that the node reports the missing
     // user.
     let new_login = if args.user.is_some() { args.smtp.is_none() } else { args.password_file.is_some() };
@@ -170,7 +170,7 @@ fn build_request(args: SetArgs, session: &Session) -> Result<SetMailRequest, Fai
     })
 }
 
-fn build_mail_settings(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
+fn build_mail_settings(args: SetArgs, session: &Session) -> Result<Mail> {
     let read = |path: &Path| {
         input::read_text_file(path, FILE_BYTES_MAX).map(|text| text.trim_end_matches(['\r', '\n']).to_owned())
     };
@@ -215,10 +215,5 @@ fn mail_settings_report(lang: Lang, GetMailResponse { mail, waiting, monitor }: 
             (Phrase("email"), format!("{from} → {}", to.join(", ")).into()),
         ]);
     }
-    Report {
-        kind: "mail",
-        head: Object::default(),
-        items: Items::One("mail", item),
-        table: Table { footer, ..Table::from_fields(lang, fields) },
-    }
+    Report::one("mail", "mail", item, Table::from_fields(lang, fields).with_footer(footer))
 }

@@ -1,7 +1,7 @@
 //! Shared by `logs`, `support` and `restart`: the members with their admin ports, and the processes of each member.
 
 use super::status::{self, ClusterStatus};
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use plantao_client::{AdminNode, Cluster, Error};
 use plantao_json::{Object, object};
@@ -22,7 +22,7 @@ pub(crate) struct Server {
 }
 
 impl PolledServers {
-    pub(crate) async fn fetch(cluster: &Cluster, session: &Session) -> Result<Self, Failure> {
+    pub(crate) async fn fetch(cluster: &Cluster, session: &Session) -> Result<Self> {
         let probes = status::poll_status(cluster).await;
         let status = ClusterStatus::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
         let answers =
@@ -35,7 +35,7 @@ impl PolledServers {
     }
 
     /// Finds a server by its node's name or id.
-    pub(crate) fn find(&self, text: &str) -> Result<&Server, Failure> {
+    pub(crate) fn find(&self, text: &str) -> Result<&Server> {
         let server = self
             .status
             .find_member(text)
@@ -45,13 +45,13 @@ impl PolledServers {
 }
 
 impl Server {
-    pub(crate) fn admin_node(&self, lang: Lang) -> Result<&AdminNode, Failure> {
+    pub(crate) fn admin_node(&self, lang: Lang) -> Result<&AdminNode> {
         let node = self.answer.as_ref().map(|(node, _)| node);
         node.ok_or_else(|| Failure::Other { why: say!(lang, "process-silent", node = self.member.name) })
     }
 
     /// Returns the node's process and then its web apps, each with the last `lines` lines of its log.
-    pub(crate) async fn fetch_processes(&self, lines: u32, lang: Lang) -> Result<Vec<Process>, Failure> {
+    pub(crate) async fn fetch_processes(&self, lines: u32, lang: Lang) -> Result<Vec<Process>> {
         let listed = self.admin_node(lang)?.list_processes(ListProcessesRequest { lines }).await;
         Ok(listed.map_err(|error| process_request_failure(error, &self.member.name, lang))?.processes)
     }

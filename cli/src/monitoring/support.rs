@@ -5,7 +5,7 @@ use super::servers::{PolledServers, Server};
 use super::status::StatusFormatter;
 use super::todo::{self, TodoClient};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::output::files::PrivateOutputFile;
 use crate::output::{Items, Report, SCHEMA_VERSION, Table, json as documents};
 use crate::session::Session;
@@ -28,7 +28,7 @@ pub(crate) struct SupportArgs {
     to: Option<PathBuf>,
 }
 
-pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let now_ms = time::now_ms();
     let lang = session.out.lang;
@@ -41,7 +41,7 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
     status.head.remove("lead");
 
     let mut missing = Vec::new();
-    let mut part = |name: String, result: Result<Vec<Object>, Failure>| {
+    let mut part = |name: String, result: Result<Vec<Object>>| {
         missing.extend(result.is_err().then_some(name));
         result
             .map_or_else(|failure| SupportSection::Failed(documents::failure_json(&failure)), SupportSection::Collected)
@@ -66,7 +66,7 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
     let mut footer = vec![say!(lang, "process-support-written")];
     footer.extend((!missing.is_empty()).then(|| say!(lang, "process-support-lacks", parts = missing.join(", "))));
     let items = Items::One("support", object! { file: &str = &path, missing: &[String] = &missing });
-    let table = Table { footer, ..Table::from_fields(lang, vec![(Phrase("file"), path.into())]) };
+    let table = Table::from_fields(lang, vec![(Phrase("file"), path.into())]).with_footer(footer);
     session.out.print_report(&Report { kind: "support", head: Object::default(), items, table })?;
     Ok(if missing.is_empty() { Exit::Done } else { Exit::Partial })
 }
@@ -79,12 +79,12 @@ enum SupportSection {
     Failed(Object),
 }
 
-async fn collect_todo_items(session: &Session) -> Result<Vec<Object>, Failure> {
+async fn collect_todo_items(session: &Session) -> Result<Vec<Object>> {
     let items = TodoClient::find(session).await?.fetch_items(Lang::En).await?.into_iter();
     Ok(items.map(|item| todo::to_json(&TodoItem { accepted_because: String::new(), ..item })).collect())
 }
 
-async fn collect_logs_checks_and_events(server: &Server) -> [(&'static str, Result<Vec<Object>, Failure>); 3] {
+async fn collect_logs_checks_and_events(server: &Server) -> [(&'static str, Result<Vec<Object>>); 3] {
     let logs = server.fetch_processes(u32::MAX, Lang::En).await;
     [
         ("logs", logs.map(|all| all.iter().map(|process| server.to_json(process)).collect())),
@@ -93,7 +93,7 @@ async fn collect_logs_checks_and_events(server: &Server) -> [(&'static str, Resu
     ]
 }
 
-async fn collect_checks(node: &AdminNode) -> Result<Vec<Object>, Failure> {
+async fn collect_checks(node: &AdminNode) -> Result<Vec<Object>> {
     Ok(node
         .diagnose()
         .await?
@@ -103,7 +103,7 @@ async fn collect_checks(node: &AdminNode) -> Result<Vec<Object>, Failure> {
         .collect())
 }
 
-async fn collect_events(node: &AdminNode) -> Result<Vec<Object>, Failure> {
+async fn collect_events(node: &AdminNode) -> Result<Vec<Object>> {
     let follow = false;
     let mut follower = node.stream_events(follow);
     let mut events = Vec::new();

@@ -2,8 +2,8 @@
 
 use super::status;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Cell, Column, Format, Formatter, Items, Report, Table, escape};
+use crate::failure::{Failure, Result};
+use crate::output::{Format, Formatter, Report, Table, escape};
 use crate::session::Session;
 use crate::time;
 use clap::{Args, Subcommand};
@@ -12,7 +12,7 @@ use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, todo as say};
 use plantao_proto::admin::v1::settle_todo_request::Decision;
 use plantao_proto::admin::v1::{ListTodoRequest, NodeRole, SettleTodoRequest, StepDone, TodoItem, Urgency};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::time::Duration;
 
 const SUMMARY_WAIT: Duration = Duration::from_millis(1_500);
@@ -48,7 +48,7 @@ enum TodoCommand {
     },
 }
 
-pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit> {
     let todo_client = TodoClient::find(session).await?;
     let lang = if session.out.format.is_json() { Lang::En } else { session.out.lang };
     let mut items = todo_client.fetch_items(lang).await?;
@@ -59,7 +59,7 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
             None if !answer.was_decided => {
                 return Err(Failure::NotFoundOnNode { why: say!(lang, "todo-not-decided", id = request.id) });
             }
-            Some(Decision::Done(_)) => session.print_hint(&say!(session.out.lang, "todo-ticked", id = request.id)),
+            Some(Decision::Done(_)) => session.hint(text!("todo-ticked", id = request.id)),
             _ => {}
         }
         items = todo_client.fetch_items(lang).await?;
@@ -85,7 +85,7 @@ pub(crate) struct TodoClient {
 
 impl TodoClient {
     /// Chooses a node that serves. It prefers the newest program, whose list is the most complete, and then the leader.
-    pub(crate) async fn find(session: &Session) -> Result<Self, Failure> {
+    pub(crate) async fn find(session: &Session) -> Result<Self> {
         let cluster = session.admin_cluster()?;
         let probes = status::poll_status(&cluster).await;
         let answers =
@@ -103,7 +103,7 @@ impl TodoClient {
         Ok(Self { node: node.clone(), name: own.node_name.clone() })
     }
 
-    pub(crate) async fn fetch_items(&self, lang: Lang) -> Result<Vec<TodoItem>, Failure> {
+    pub(crate) async fn fetch_items(&self, lang: Lang) -> Result<Vec<TodoItem>> {
         let listed = self.node.list_todo(ListTodoRequest { portuguese: lang == Lang::PtBr }).await;
         Ok(listed.map_err(|error| super::servers::process_request_failure(error, &self.name, lang))?.items)
     }
@@ -125,7 +125,7 @@ pub(crate) async fn fetch_summary_line(session: &Session) -> Option<String> {
 
 /// Says who will need a code once the upgrade is finalized. Errors are ignored, because they must not stop the upgrade.
 pub(crate) async fn warn_who_will_need_code(session: &Session) {
-    session.print_hint(&say!(session.out.lang, "cli-router-becomes-outside"));
+    session.hint(text!("cli-router-becomes-outside"));
     let listing = async { TodoClient::find(session).await?.fetch_items(session.out.lang).await };
     let mut items = listing.await.unwrap_or_default();
     items.retain(|item| item.id == say::ROUTER_USERS);
@@ -134,7 +134,7 @@ pub(crate) async fn warn_who_will_need_code(session: &Session) {
 }
 
 /// Marks a to-do item as done, for a command that has performed that step itself.
-pub(crate) async fn mark_item_done(id: &str, session: &Session) -> Result<(), Failure> {
+pub(crate) async fn mark_item_done(id: &str, session: &Session) -> Result<()> {
     let todo_client = TodoClient::find(session).await?;
     let request = SettleTodoRequest { id: id.to_owned(), decision: Some(Decision::Done(StepDone {})) };
     todo_client.node.settle_todo(request).await.map_err(Failure::from_admin_error)?;
@@ -142,10 +142,10 @@ pub(crate) async fn mark_item_done(id: &str, session: &Session) -> Result<(), Fa
 }
 
 /// Refuses a decision that would have no effect.
-fn build_request(command: TodoCommand, items: &[TodoItem], lang: Lang) -> Result<SettleTodoRequest, Failure> {
+fn build_request(command: TodoCommand, items: &[TodoItem], lang: Lang) -> Result<SettleTodoRequest> {
     let (id, decision) = match command {
         TodoCommand::Accept { reason, .. } if ["MOTIVO", "WHY"].contains(&reason.as_str()) => {
-            return Err(Failure::BadValue { field: "--reason", why: say!(lang, "todo-placeholder") });
+            return Err(Failure::bad_value("--reason", say!(lang, "todo-placeholder")));
         }
         TodoCommand::Accept { id, reason } => (id, Decision::AcceptBecause(reason)),
         TodoCommand::Done { id } => (id, Decision::Done(StepDone {})),
@@ -159,7 +159,7 @@ fn build_request(command: TodoCommand, items: &[TodoItem], lang: Lang) -> Result
         Decision::Done(_) if !item.may_tick => say!(lang, "todo-ticks-itself", id),
         _ => return Ok(SettleTodoRequest { id: item.id.clone(), decision: Some(decision) }),
     };
-    Err(Failure::BadValue { field: "ID", why })
+    Err(Failure::bad_value("ID", why))
 }
 
 const fn is_accepted(item: &TodoItem) -> bool {
@@ -242,15 +242,13 @@ pub(crate) fn to_json(item: &TodoItem) -> Object {
 }
 
 fn report(items: &[TodoItem], lang: Lang) -> Report {
-    let row = |item: &TodoItem| {
-        let (.., heading) = urgency_labels(item, lang);
-        [item.id.clone(), heading, finding_line(item), item.remedy.clone()].map(Cell::from).into()
-    };
-    let columns = [Phrase("id"), Phrase("state"), Phrase("what"), Phrase("fix")].map(Column::left);
-    Report {
-        kind: "todo",
-        head: Object::default(),
-        items: Items::Many("items", items.iter().map(to_json).collect()),
-        table: Table::new(columns.into(), items.iter().map(row).collect()),
-    }
+    let table = Table::of(items)
+        .left(Phrase("id"), |item| &item.id)
+        .left(Phrase("state"), |item| {
+            let (.., heading) = urgency_labels(item, lang);
+            heading
+        })
+        .left(Phrase("what"), finding_line)
+        .left(Phrase("fix"), |item| &item.remedy);
+    Report::many("todo", "items", items.iter().map(to_json), table)
 }

@@ -67,9 +67,7 @@ impl FailureMessage {
                     now = help;
                 }
             }
-            Failure::ExistsWithOtherValues { why: clause, remedy } => {
-                (why, now) = (Some(clause.clone()), remedy.clone())
-            }
+            Failure::ExistsWithOtherValues { why: text, remedy } => (why, now) = (Some(text.clone()), remedy.clone()),
             Failure::LeaseNotActive { help } => now = lang.say(help),
             Failure::WrongRecoveryKey => {
                 (why, now) = (Some(say!(lang, "cli-recovery-key-does-not-open-ca")), say!(lang, "install-wrong-paper"))
@@ -77,12 +75,8 @@ impl FailureMessage {
             Failure::NoLegalBasis { country } => {
                 (what, now) = (format!("{what}: {country}"), say!(lang, "privacy-record-basis", country));
             }
-            Failure::NoClinician { login } => why = Some(login.clone()),
             Failure::NeedsConfirmation { flag } => now = say!(lang, "cli-add-flag", flag),
-            Failure::BadValue { field, why: clause } => {
-                what = format!("{what}: {field}");
-                why = Some(clause.clone());
-            }
+            Failure::BadValue { field, why: text } => (what, why) = (format!("{what}: {field}"), Some(text.clone())),
             Failure::ReadFile { path, source } | Failure::WriteFile { path, source } => {
                 what = format!("{what}: {}", path.display());
                 why = Some(lang.say(plantao_text::error_text(source)));
@@ -94,6 +88,7 @@ impl FailureMessage {
             Failure::SeveralPatients { one, other } => why = Some(format!("{} ≠ {}", one.display(), other.display())),
             Failure::ImportNotStarted { detail, .. } if detail.is_empty() => {}
             Failure::ImportNotStarted { detail, .. } => what = format!("{what}: {detail}"),
+            Failure::NoClinician { login } => why = Some(login.clone()),
             Failure::UnitAbsent { names: text } | Failure::OtherRotation { id: text } => why = Some(text.clone()),
             Failure::RequestExpired { request_id } => what = format!("{what}: {request_id}"),
             Failure::UnknownOutcome { request_id, not_after_ms, why: clause } => {
@@ -104,15 +99,11 @@ impl FailureMessage {
             Failure::Conflict { holder } => why = Some(say!(lang, "cli-held-by", holder)),
             Failure::UnexpectedLeader { expected, actual }
             | Failure::WrongNodeName { expected, actual }
-            | Failure::WrongClusterName { expected, actual } => {
-                why = Some(format!("{expected} ≠ {actual}"));
-            }
+            | Failure::WrongClusterName { expected, actual } => why = Some(format!("{expected} ≠ {actual}")),
             Failure::DigestsDiffer { index } => what = format!("{what}: {index}"),
             Failure::AuditTrailBroken { sequence } => what = format!("{what}: {sequence}"),
             Failure::ReadBackDiffers { count } => what = format!("{what}: {count}"),
-            Failure::Compacted { list_from_index } => {
-                now = format!("{now}: plantao watch --from {list_from_index}");
-            }
+            Failure::Compacted { list_from_index } => now = format!("{now}: plantao watch --from {list_from_index}"),
             Failure::ContextFile { why: clause }
             | Failure::Distrusted { why: clause, .. }
             | Failure::Credentials { why: clause }

@@ -1,6 +1,6 @@
 //! Files that a command hands to a person: signed reports, and new files with patients' data.
 
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result};
 use plantao_client::Id;
 use plantao_text::Phrase;
 use std::fs::{self, File, OpenOptions};
@@ -9,7 +9,7 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 /// Writes a report, its signature and the cluster's key as `NAME.json`, `NAME.json.sig` and `NAME.json.pub`. Returns the paths.
-pub(crate) fn write_signed_report(directory: &Path, name: &str, contents: [&[u8]; 3]) -> Result<[String; 3], Failure> {
+pub(crate) fn write_signed_report(directory: &Path, name: &str, contents: [&[u8]; 3]) -> Result<[String; 3]> {
     fs::create_dir_all(directory).map_err(write_failure(directory))?;
     let paths = ["", ".sig", ".pub"].map(|ending| directory.join(format!("{name}.json{ending}")));
     for (path, bytes) in paths.iter().zip(contents) {
@@ -32,34 +32,30 @@ pub(crate) struct PrivateOutputFile {
 
 impl PrivateOutputFile {
     /// Refuses a name that is taken, so that the command fails before it reads anything.
-    pub(crate) fn create(path: &Path) -> Result<Self, Failure> {
+    pub(crate) fn create(path: &Path) -> Result<Self> {
         if path.symlink_metadata().is_ok() {
             return Err(name_taken_failure());
         }
-        let id = Id::random().map_err(|error| Failure::Other { why: error_chain(&error) })?;
+        let id = Id::random().map_err(Failure::other)?;
         let temporary_path = path.with_file_name(format!(".plantao-{id}.part"));
-        let file = OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&temporary_path)
-            .map_err(write_failure(path))?;
+        let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary_path);
+        let file = file.map_err(write_failure(path))?;
         Ok(Self { file, temporary_path, path: path.to_owned() })
     }
 
     /// A second handle, for a writer on another thread.
-    pub(crate) fn writer(&self) -> Result<File, Failure> {
+    pub(crate) fn writer(&self) -> Result<File> {
         self.file.try_clone().map_err(write_failure(&self.path))
     }
 
     /// As [`Self::persist`], for content that is in memory.
-    pub(crate) fn write_and_persist(mut self, bytes: &[u8]) -> Result<String, Failure> {
+    pub(crate) fn write_and_persist(mut self, bytes: &[u8]) -> Result<String> {
         self.file.write_all(bytes).map_err(write_failure(&self.path))?;
         self.persist()
     }
 
     /// Gives the finished file its name, and returns that name.
-    pub(crate) fn persist(self) -> Result<String, Failure> {
+    pub(crate) fn persist(self) -> Result<String> {
         self.file.sync_all().map_err(write_failure(&self.path))?;
         // Unlike a rename, a hard link never replaces a file. The file systems of most USB drives have no hard links.
         match fs::hard_link(&self.temporary_path, &self.path) {
@@ -79,7 +75,7 @@ impl Drop for PrivateOutputFile {
 }
 
 fn name_taken_failure() -> Failure {
-    Failure::BadValue { field: "--to", why: Phrase("cli-file-already-exists").to_string() }
+    Failure::bad_value("--to", Phrase("cli-file-already-exists"))
 }
 
 #[cfg(test)]

@@ -16,15 +16,11 @@ impl Formatter<'_> {
 
     /// Returns the name that messages use for a recovery key. `made_ms` is 0 if the key's date is unknown.
     pub(crate) fn recovery_key_name(&self, number: u32, made_ms: i64) -> String {
-        match made_ms {
-            0 => say!(self.lang, "keys-paper-without-date", number),
-            ms => say!(
-                self.lang,
-                "keys-paper-name",
-                number,
-                date = self.zone.format_minute(ms, self.lang).split(' ').next().unwrap_or_default()
-            ),
+        if made_ms == 0 {
+            return say!(self.lang, "keys-paper-without-date", number);
         }
+        let minute = self.zone.format_minute(made_ms, self.lang);
+        say!(self.lang, "keys-paper-name", number, date = minute.split(' ').next().unwrap_or_default())
     }
 }
 

@@ -4,7 +4,7 @@
 //! `-o json` prints one document. `-o jsonl` prints one line per item, and repeats the report's head fields in each line.
 
 use super::{Items, Report, SCHEMA_VERSION};
-use crate::exit::{Exit, USAGE_EXIT};
+use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::escape;
 use crate::output::failure_message::{FailureMessage, RefusalSubject};
@@ -96,7 +96,7 @@ pub(crate) fn render_usage_error(error: &clap::Error) -> String {
     let what = text.lines().map(str::trim).take_while(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
     let message = what.strip_prefix("error: ").unwrap_or("the command is not complete");
     let code = format!("PLT-{}", code::USAGE);
-    let document = exit_error(USAGE_EXIT, &code, message, None, "see the help of the command: --help");
+    let document = exit_error(Exit::Usage, &code, message, None, "see the help of the command: --help");
     escape::sanitize_json(&document.to_string())
 }
 

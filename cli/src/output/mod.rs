@@ -10,12 +10,13 @@ pub(crate) mod json;
 pub(crate) mod pages;
 pub(crate) mod table;
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::failure_message::{FailureMessage, RefusalSubject};
 pub(crate) use formatter::{Formatter, format_wait};
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_json::Object;
 use plantao_messages::Lang;
+use plantao_proto::public::v1::AsOf;
 use plantao_text::{Phrase, Text};
 use std::io::{self, IsTerminal, Write};
 pub(crate) use table::{Cell, Column, Table, Tone};
@@ -72,6 +73,37 @@ pub(crate) struct Report {
     pub(crate) table: Table,
 }
 
+impl Report {
+    /// Creates the report of one object, which the document has under `key`.
+    pub(crate) fn one(kind: &'static str, key: &'static str, item: Object, table: impl Into<Table>) -> Self {
+        Self { kind, head: Object::default(), items: Items::One(key, item), table: table.into() }
+    }
+
+    /// Creates the report of a list, which the document has under `key`.
+    pub(crate) fn many<I>(kind: &'static str, key: &'static str, items: I, table: impl Into<Table>) -> Self
+    where
+        I: IntoIterator<Item = Object>,
+    {
+        Self { kind, head: Object::default(), items: Items::Many(key, Vec::from_iter(items)), table: table.into() }
+    }
+
+    /// Creates the report of a text, which the document has under `key`.
+    pub(crate) fn text(kind: &'static str, key: &'static str, text: String, table: Table) -> Self {
+        Self { kind, head: Object::default(), items: Items::Text(key, text), table }
+    }
+
+    /// Adds fields that describe the whole response.
+    pub(crate) fn with_head(mut self, fields: impl Into<Option<Object>>) -> Self {
+        self.head.extend(fields);
+        self
+    }
+
+    /// Adds the log position that the response reflects.
+    pub(crate) fn as_of(self, as_of: Option<&AsOf>) -> Self {
+        self.with_head(json::report_as_of_fields(as_of))
+    }
+}
+
 /// The items of a report, with their JSON key.
 #[derive(Debug)]
 pub(crate) enum Items {
@@ -91,6 +123,12 @@ pub(crate) struct StateLabels {
     pub(crate) json_key: &'static str,
     pub(crate) phrase: Phrase,
     pub(crate) tone: Tone,
+}
+
+impl StateLabels {
+    pub(crate) fn cell(&self, lang: Lang) -> Cell {
+        Cell::phrase(lang, self.phrase, self.tone)
+    }
 }
 
 /// Whether the output is a terminal, and what may be sent to it.
@@ -131,7 +169,7 @@ pub(crate) struct Output {
 
 impl Output {
     /// Prints a result to the standard output.
-    pub(crate) fn print_report(&self, report: &Report) -> Result<(), Failure> {
+    pub(crate) fn print_report(&self, report: &Report) -> Result<()> {
         self.write_raw(self.render(report).as_bytes())
     }
 
@@ -147,12 +185,9 @@ impl Output {
     }
 
     /// Writes bytes to the standard output exactly.
-    pub(crate) fn write_raw(&self, bytes: &[u8]) -> Result<(), Failure> {
+    pub(crate) fn write_raw(&self, bytes: &[u8]) -> Result<()> {
         let mut stdout = io::stdout().lock();
-        stdout.write_all(bytes).and_then(|()| stdout.flush()).map_err(|error| match error.kind() {
-            io::ErrorKind::BrokenPipe => Failure::OutputClosed,
-            _ => Failure::Output(error),
-        })
+        stdout.write_all(bytes).and_then(|()| stdout.flush()).map_err(Failure::from_output_error)
     }
 
     /// As [`Self::write_raw`], but returns the I/O error itself and does not flush.
@@ -203,12 +238,13 @@ pub(crate) fn format_failure(failure: &Failure, lang: Lang, subject: &RefusalSub
     let FailureMessage { what, why, now } = FailureMessage::new(failure, lang, subject);
     let [error, because, then] =
         [Phrase("cli-error"), Phrase("cli-why"), Phrase("cli-what-now")].map(|phrase| lang.localize(phrase));
-    let mut text = format!("{error} PLT-{:04}: {what}", failure.code());
-    if let Some(why) = why {
-        text.push_str(&format!("\n  {because}: {why}"));
-    }
-    text.push_str(&format!("\n  {then}: {now}"));
-    text
+    let why = why.map(|why| format!("\n  {because}: {why}")).unwrap_or_default();
+    format!("{error} PLT-{:04}: {what}{why}\n  {then}: {now}", failure.code())
+}
+
+/// As [`format_failure`], for a failure that another message quotes.
+pub(crate) fn quote_failure(failure: &Failure, lang: Lang) -> String {
+    format_failure(failure, lang, &RefusalSubject::default()).trim_end().to_owned()
 }
 
 /// Returns the context's label for a title, unless it only repeats the cluster's name.

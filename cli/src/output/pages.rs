@@ -1,7 +1,8 @@
 //! Writes runbooks and man pages into a directory. This module prints nothing.
 
-use super::{Column, Items, Report, Table};
-use crate::failure::Failure;
+use super::{Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::files::write_failure;
 use plantao_json::object;
 pub(crate) use plantao_messages::runbook::RunbookPage;
 use plantao_text::Phrase;
@@ -13,13 +14,8 @@ use std::path::{Path, PathBuf};
 ///
 /// # Errors
 /// Fails if the directory cannot be created, or a file cannot be written.
-pub(crate) fn write_pages(
-    kind: &'static str,
-    directory: &Path,
-    pages: &[RunbookPage],
-    force: bool,
-) -> Result<Report, Failure> {
-    fs::create_dir_all(directory).map_err(|source| Failure::WriteFile { path: directory.to_owned(), source })?;
+pub(crate) fn write_pages(kind: &'static str, directory: &Path, pages: &[RunbookPage], force: bool) -> Result<Report> {
+    fs::create_dir_all(directory).map_err(write_failure(directory))?;
     let paths: Vec<PathBuf> = pages.iter().map(|page| directory.join(&page.file)).collect();
     if let Some(path) = paths.iter().find(|path| !force && path.symlink_metadata().is_ok()) {
         let source = io::ErrorKind::AlreadyExists.into();
@@ -41,21 +37,10 @@ pub(crate) fn write_pages(
 
 /// Reports the paths of pages that are in `directory`.
 pub(crate) fn page_paths_report(kind: &'static str, directory: &Path, pages: &[RunbookPage]) -> Report {
-    let paths: Vec<PathBuf> = pages.iter().map(|page| directory.join(&page.file)).collect();
-    let table =
-        |path: &PathBuf, page: &RunbookPage| vec![path.display().to_string().into(), page.title.as_str().into()];
-    let item = |path: &PathBuf, page: &RunbookPage| {
-        object! { file: String = path.display().to_string(), title: &str = &page.title }
-    };
-    Report {
-        kind,
-        head: object! { directory: String = directory.display().to_string() },
-        items: Items::Many("pages", paths.iter().zip(pages).map(|(path, page)| item(path, page)).collect()),
-        table: Table::new(
-            vec![Column::left(Phrase("file")), Column::left(Phrase("content"))],
-            paths.iter().zip(pages).map(|(path, page)| table(path, page)).collect(),
-        ),
-    }
+    let path = |page: &RunbookPage| directory.join(&page.file).display().to_string();
+    let items = pages.iter().map(|page| object! { file: String = path(page), title: &str = &page.title });
+    let table = Table::of(pages).left(Phrase("file"), path).left(Phrase("content"), |page| &page.title);
+    Report::many(kind, "pages", items, table).with_head(object! { directory: String = directory.display().to_string() })
 }
 
 #[cfg(test)]

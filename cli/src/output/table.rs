@@ -42,16 +42,24 @@ impl Cell {
         Self { text: version.to_string(), tone: if is_provisional(version) { Tone::Provisional } else { Tone::Plain } }
     }
 
+    pub(crate) fn phrase(lang: Lang, phrase: Phrase, tone: Tone) -> Self {
+        Self { text: lang.localize(phrase).to_owned(), tone }
+    }
+
+    /// A count that has `tone` unless it is zero.
+    pub(crate) fn count(count: u64, tone: Tone) -> Self {
+        Self { text: count.to_string(), tone: if count == 0 { Tone::Plain } else { tone } }
+    }
+
     pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Self {
         lang.localize(if yes { Phrase("yes") } else { Phrase("no") }).into()
     }
 
     fn display_text(&self, lang: Lang) -> String {
         let text = escape::sanitize(&self.text);
-        if self.tone == Tone::Provisional {
-            format!("{text} ({})", lang.localize(Phrase("outbox-provisional")))
-        } else {
-            text
+        match self.tone {
+            Tone::Provisional => format!("{text} ({})", lang.localize(Phrase("outbox-provisional"))),
+            _ => text,
         }
     }
 }
@@ -105,15 +113,24 @@ impl Table {
         Self { columns, rows, ..Self::default() }
     }
 
+    /// Starts a table with one row for each item.
+    pub(crate) fn of<T>(items: &[T]) -> TableBuilder<'_, T> {
+        TableBuilder { items, table: Self::new(Vec::new(), vec![Vec::new(); items.len()]) }
+    }
+
+    pub(crate) fn with_title(self, title: String) -> Self {
+        Self { title: Some(title), ..self }
+    }
+
+    /// Replaces the footer.
+    pub(crate) fn with_footer(self, lines: impl IntoIterator<Item = String>) -> Self {
+        Self { footer: Vec::from_iter(lines), ..self }
+    }
+
     /// Creates a table of one object, with one field per row. The field names are translated to `lang`.
     pub(crate) fn from_fields(lang: Lang, fields: Vec<(Phrase, Cell)>) -> Self {
         let rows = fields.into_iter().map(|(word, cell)| vec![lang.localize(word).into(), cell]).collect();
-        Self {
-            columns: vec![Column::left(Phrase("what")), Column::left(Phrase("value"))],
-            rows,
-            pairs: true,
-            ..Self::default()
-        }
+        Self { pairs: true, ..Self::new([Phrase("what"), Phrase("value")].map(Column::left).into(), rows) }
     }
 
     /// Renders the titles and rows as TSV, with every column.
@@ -150,44 +167,76 @@ impl Table {
         }
         let lines: Vec<String> =
             if grid.is_empty() && self.rows.is_empty() && self.pairs { Vec::new() } else { grid.lines().collect() };
-        let mut text = String::new();
         let title = self.title.as_deref().map(escape::sanitize);
         // `lines` pads every line to the same width, which is what the frame needs.
-        let width = lines
-            .first()
-            .map_or(0, |line| display_width(line))
-            .max(title.as_deref().map_or(0, |title| display_width(title) + 1));
-        if style.framed && title.is_some() {
-            let title = title.unwrap_or_default();
-            let rule = "─".repeat((width + 2).saturating_sub(display_width(&title) + 2));
-            text.push_str(&format!("╭ {title} {rule}╮\n"));
-        } else if let Some(title) = title {
-            text.push_str(&title);
-            text.push('\n');
-        }
-        let framed = style.framed && self.title.is_some();
+        let title_width = title.as_deref().map_or(0, |title| display_width(title) + 1);
+        let width = lines.first().map_or(0, |line| display_width(line)).max(title_width);
+        let framed = style.framed && title.is_some();
+        let mut text = match title {
+            Some(title) if framed => format!("╭ {title} {}╮\n", "─".repeat(width + 1 - title_width)),
+            Some(title) => title + "\n",
+            None => String::new(),
+        };
         for (number, line) in lines.iter().enumerate() {
             let row = if self.pairs { Some(number) } else { number.checked_sub(1) };
-            let tone = row
-                .and_then(|row| self.rows.get(row))
-                .and_then(|row| row.iter().map(|cell| cell.tone).find(|tone| *tone != Tone::Plain))
-                .unwrap_or_default();
+            let cells = row.and_then(|row| self.rows.get(row)).into_iter().flatten();
+            let tone = cells.map(|cell| cell.tone).find(|tone| *tone != Tone::Plain).unwrap_or_default();
             if framed {
                 let fill = " ".repeat(width.saturating_sub(display_width(line)));
                 text.push_str(&format!("│ {}{fill} │\n", paint(line, tone, style)));
             } else {
-                text.push_str(&paint(line.trim_end(), tone, style));
-                text.push('\n');
+                text.push_str(&(paint(line.trim_end(), tone, style) + "\n"));
             }
         }
         if framed {
             text.push_str(&format!("╰{}╯\n", "─".repeat(width + 2)));
         }
-        for line in &self.footer {
-            text.push_str(&escape::sanitize(line));
-            text.push('\n');
-        }
+        text.extend(self.footer.iter().map(|line| escape::sanitize(line) + "\n"));
         text
+    }
+}
+
+/// Builds the table of a list column by column, so that each title stands beside its values.
+pub(crate) struct TableBuilder<'a, T> {
+    items: &'a [T],
+    table: Table,
+}
+
+impl<'a, T> TableBuilder<'a, T> {
+    pub(crate) fn column<C: Into<Cell>>(mut self, column: Column, cell: impl Fn(&'a T) -> C) -> Self {
+        self.table.columns.push(column);
+        for (row, item) in self.table.rows.iter_mut().zip(self.items) {
+            row.push(cell(item).into());
+        }
+        self
+    }
+
+    pub(crate) fn left<C: Into<Cell>>(self, head: Phrase, cell: impl Fn(&'a T) -> C) -> Self {
+        self.column(Column::left(head), cell)
+    }
+
+    pub(crate) fn number<C: Into<Cell>>(self, head: Phrase, cell: impl Fn(&'a T) -> C) -> Self {
+        self.column(Column::number(head), cell)
+    }
+
+    /// As [`Self::left`], only with `-o wide` and in TSV.
+    pub(crate) fn wide<C: Into<Cell>>(self, head: Phrase, cell: impl Fn(&'a T) -> C) -> Self {
+        self.column(Column::left(head).only_if_wide(), cell)
+    }
+
+    /// As [`Self::number`], only with `-o wide` and in TSV.
+    pub(crate) fn wide_number<C: Into<Cell>>(self, head: Phrase, cell: impl Fn(&'a T) -> C) -> Self {
+        self.column(Column::number(head).only_if_wide(), cell)
+    }
+
+    pub(crate) fn with_footer(self, lines: impl IntoIterator<Item = String>) -> Table {
+        self.table.with_footer(lines)
+    }
+}
+
+impl<T> From<TableBuilder<'_, T>> for Table {
+    fn from(builder: TableBuilder<'_, T>) -> Self {
+        builder.table
     }
 }
 

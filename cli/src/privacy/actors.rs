@@ -1,8 +1,7 @@
 //! Finds people and programs by name, and shows them in lists.
 
-use super::view::cell_with_tone;
-use crate::failure::Failure;
-use crate::output::{Cell, Column, Table, Tone};
+use crate::failure::{Failure, Result};
+use crate::output::{Cell, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::ids;
 use plantao_json::{Object, object};
@@ -11,12 +10,12 @@ use plantao_proto::public::v1::{KnownActor, ListActorsRequest};
 use plantao_text::Phrase;
 
 /// Lists all people and programs, including former ones.
-pub(super) async fn list_actors(cluster: &ClusterCalls) -> Result<Vec<KnownActor>, Failure> {
+pub(super) async fn list_actors(cluster: &ClusterCalls) -> Result<Vec<KnownActor>> {
     Ok(cluster.client().list_actors(ListActorsRequest { read: Some(cluster.read_options()) }).await?.actors)
 }
 
 /// Finds an actor by id, login or `UNIT/ROLE/NAME`, or else by the bare name of a certificate.
-pub(super) fn find_actor<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a KnownActor, Failure> {
+pub(super) fn find_actor<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a KnownActor> {
     let mut matching: Vec<_> =
         actors.iter().filter(|one| one.login == text || ids::format_id(&one.id) == text).collect();
     if matching.is_empty() {
@@ -63,40 +62,30 @@ pub(super) fn actor_kind_word(actor: &KnownActor) -> Phrase {
 }
 
 pub(super) fn actor_table(lang: Lang, actors: &[KnownActor]) -> Table {
-    let row = |actor: &KnownActor| -> Vec<Cell> {
-        let units = if actor.units.is_empty() {
-            lang.localize(Phrase("privacy-whole-network")).into()
-        } else {
-            actor.units.join(", ")
-        };
-        vec![
-            lang.localize(actor_kind_word(actor)).into(),
-            actor.login.as_str().into(),
-            if actor.program { "" } else { &actor.name }.into(),
-            format_roles(lang, &actor.roles).into(),
-            units.into(),
-            actor.idle_days.map(|days| days.to_string()).unwrap_or_default().into(),
+    Table::of(actors)
+        .left(Phrase("kind"), |actor| lang.localize(actor_kind_word(actor)))
+        .left(Phrase("privacy-login"), |actor| &actor.login)
+        .left(Phrase("name"), |actor| if actor.program { "" } else { &actor.name })
+        .left(Phrase("privacy-roles"), |actor| format_roles(lang, &actor.roles))
+        .left(Phrase("unit"), |actor| {
+            if actor.units.is_empty() {
+                lang.localize(Phrase("privacy-whole-network")).into()
+            } else {
+                actor.units.join(", ")
+            }
+        })
+        .number(Phrase("privacy-idle-days"), |actor| actor.idle_days.map(|days| days.to_string()).unwrap_or_default())
+        .left(Phrase("state"), |actor| {
             if actor.invited {
                 lang.localize(Phrase("privacy-invited")).into()
             } else if actor.unreviewed {
-                cell_with_tone(lang.localize(Phrase("privacy-unreviewed")), Tone::Warn)
+                Cell::phrase(lang, Phrase("privacy-unreviewed"), Tone::Warn)
             } else {
                 "".into()
-            },
-            ids::format_id(&actor.id).into(),
-        ]
-    };
-    let columns = vec![
-        Column::left(Phrase("kind")),
-        Column::left(Phrase("privacy-login")),
-        Column::left(Phrase("name")),
-        Column::left(Phrase("privacy-roles")),
-        Column::left(Phrase("unit")),
-        Column::number(Phrase("privacy-idle-days")),
-        Column::left(Phrase("state")),
-        Column::left(Phrase("id")).only_if_wide(),
-    ];
-    Table::new(columns, actors.iter().map(row).collect())
+            }
+        })
+        .wide(Phrase("id"), |actor| ids::format_id(&actor.id))
+        .into()
 }
 
 #[cfg(test)]

@@ -1,12 +1,10 @@
 //! `plantao privacy alert`: alerts on unusual use, which block nobody and wait for a review.
 
-use super::view::{PrivacyWriteResult, cell_with_tone, none_if_default};
+use super::view::{PrivacyWriteResult, none_if_default};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::input;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Column, Formatter, Items, Report, Table, Tone};
-use crate::session::options::WriteOptions;
+use crate::output::{Cell, Formatter, Report, Table, Tone};
 use crate::session::{Session, ids};
 use crate::time::rfc3339_if_set;
 use clap::Subcommand;
@@ -31,7 +29,7 @@ pub(super) enum AlertCommand {
     },
 }
 
-pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     match command {
         AlertCommand::List { all } => {
@@ -40,8 +38,7 @@ pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit
         }
         AlertCommand::Review { number, explanation } => {
             let request = ReviewAlertRequest { header: None, number, explanation: input::flag_or_stdin(explanation)? };
-            let changed =
-                cluster.review_alert(&session.write_header(&WriteOptions::default())?, request).await?.changed;
+            let changed = cluster.review_alert(&session.new_write_header()?, request).await?.changed;
             let change = PrivacyWriteResult { action: "alert.review", number: Some(number), changed };
             session.print_list(&change.report(session.out.lang, Vec::new()))
         }
@@ -62,22 +59,6 @@ fn describe_alert(lang: Lang, alert: &Alert) -> (&'static str, String) {
 
 pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[Alert]) -> Report {
     let lang = reader.lang;
-    let row = |alert: &Alert| {
-        let state = match (alert.reviewed_ms, alert.incident) {
-            (0, 0) => cell_with_tone(lang.localize(Phrase("privacy-awaits-review")), Tone::Warn),
-            (_, 0) => lang.localize(Phrase("privacy-reviewed")).into(),
-            (_, incident) => format!("{} {incident}", lang.localize(Phrase("privacy-incident"))).into(),
-        };
-        vec![
-            alert.number.to_string().into(),
-            reader.zone.format_minute_if_set(alert.at_ms, lang).into(),
-            if alert.actor.is_empty() { ids::format_id(&alert.actor_id) } else { alert.actor.clone() }.into(),
-            describe_alert(lang, alert).1.into(),
-            state,
-            alert.reviewed_by.as_str().into(),
-            alert.explanation.as_str().into(),
-        ]
-    };
     let value = |alert: &Alert| {
         object! {
             number: u32 = alert.number,
@@ -92,21 +73,22 @@ pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[A
             incident: Option<u32> = none_if_default(alert.incident),
         }
     };
-    let columns = vec![
-        Column::number(Phrase("privacy-number")),
-        Column::left(Phrase("at")),
-        Column::left(Phrase("actor")),
-        Column::left(Phrase("what")),
-        Column::left(Phrase("state")),
-        Column::left(Phrase("privacy-reviewed-by")).only_if_wide(),
-        Column::left(Phrase("privacy-explanation")).only_if_wide(),
-    ];
     let oldest = alerts.iter().rfind(|alert| alert.reviewed_ms == 0);
-    let footer = Vec::from_iter(oldest.map(|alert| say!(lang, "privacy-alerts-wait", number = alert.number)));
-    Report {
-        kind: "usage_alerts",
-        head: report_as_of_fields(at),
-        items: Items::Many("alerts", alerts.iter().map(value).collect()),
-        table: Table { footer, ..Table::new(columns, alerts.iter().map(row).collect()) },
-    }
+    let footer = oldest.map(|alert| say!(lang, "privacy-alerts-wait", number = alert.number));
+    let table = Table::of(alerts)
+        .number(Phrase("privacy-number"), |alert| alert.number.to_string())
+        .left(Phrase("at"), |alert| reader.zone.format_minute_if_set(alert.at_ms, lang))
+        .left(Phrase("actor"), |alert| {
+            if alert.actor.is_empty() { ids::format_id(&alert.actor_id) } else { alert.actor.clone() }
+        })
+        .left(Phrase("what"), |alert| describe_alert(lang, alert).1)
+        .left(Phrase("state"), |alert| match (alert.reviewed_ms, alert.incident) {
+            (0, 0) => Cell::phrase(lang, Phrase("privacy-awaits-review"), Tone::Warn),
+            (_, 0) => lang.localize(Phrase("privacy-reviewed")).into(),
+            (_, incident) => format!("{} {incident}", lang.localize(Phrase("privacy-incident"))).into(),
+        })
+        .wide(Phrase("privacy-reviewed-by"), |alert| &alert.reviewed_by)
+        .wide(Phrase("privacy-explanation"), |alert| &alert.explanation)
+        .with_footer(footer);
+    Report::many("usage_alerts", "alerts", alerts.iter().map(value), table).as_of(at)
 }

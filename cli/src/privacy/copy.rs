@@ -1,12 +1,11 @@
 //! `plantao privacy copy`: a patient's copy. The officer requests and delivers it, and the clinician of the request exports it.
 
 use super::actors;
-use super::view::{PrivacyWriteResult, cell_with_tone, format_day};
+use super::view::{PrivacyWriteResult, format_day};
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::output::files::{PrivateOutputFile, write_failure};
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Formatter, Items, Report, StateLabels, Table, Tone};
+use crate::output::{Cell, Formatter, Report, StateLabels, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
@@ -14,11 +13,11 @@ use crate::time::rfc3339_if_set;
 use clap::{Args, Subcommand};
 use plantao_fhir::patient_copy;
 use plantao_fhir::patient_copy::{CopyProgress, CopySummary, ExportError};
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, format_size, say};
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{AsOf, CopyRequest, CopyRequestStage, EndCopyRequestRequest, OpenCopyRequestRequest};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
@@ -60,7 +59,7 @@ pub(super) struct RequestArgs {
     write: WriteOptions,
 }
 
-pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     let lang = session.out.lang;
     let (action, request) = match command {
@@ -74,16 +73,16 @@ pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit,
             ("copy.deliver", EndCopyRequestRequest { header: None, number, delivered: true })
         }
         CopyCommand::Cancel { number, yes } => {
-            session.confirm_yes_or_no(yes, &say!(lang, "privacy-ask-cancel-copy", number))?;
+            session.confirm(yes, &text!("privacy-ask-cancel-copy", number))?;
             ("copy.cancel", EndCopyRequestRequest { header: None, number, delivered: false })
         }
     };
     let number = Some(request.number);
-    let changed = cluster.end_copy_request(&session.write_header(&WriteOptions::default())?, request).await?.changed;
+    let changed = cluster.end_copy_request(&session.new_write_header()?, request).await?.changed;
     session.print_list(&PrivacyWriteResult { action, number, changed }.report(lang, Vec::new()))
 }
 
-async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let received_ms = args.received.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
     let lang = session.out.lang;
     let patient_id = ids::resolve_patient_label(cluster, &args.patient).await?.to_wire();
@@ -106,12 +105,7 @@ async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &
     )
 }
 
-async fn export_patient_copy(
-    number: u32,
-    to: &Path,
-    cluster: &ClusterCalls,
-    session: &Session,
-) -> Result<Exit, Failure> {
+async fn export_patient_copy(number: u32, to: &Path, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let file = PrivateOutputFile::create(to)?;
     let lang = session.out.lang;
     let bar = session.out.progress_bar(0, "{wide_bar} {pos}/{len} {msg}");
@@ -130,7 +124,7 @@ async fn export_patient_copy(
         error @ ExportError::File { .. } => Failure::Other { why: error_chain(&error) },
     })?;
     if summary.gaps > 0 {
-        session.print_hint(&say!(lang, "privacy-copy-has-warnings"));
+        session.hint(text!("privacy-copy-has-warnings"));
     }
     session.print_list(&self::export_report(lang, number, &file.persist()?, &summary))
 }
@@ -149,19 +143,6 @@ fn stage_labels(request: &CopyRequest) -> StateLabels {
 pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests: &[CopyRequest]) -> Report {
     let lang = reader.lang;
     let time = |ms| Cell::from(reader.zone.format_minute_if_set(ms, lang));
-    let row = |request: &CopyRequest| {
-        let StateLabels { phrase: state, tone, .. } = stage_labels(request);
-        vec![
-            request.number.to_string().into(),
-            ids::format_id(&request.patient_id).into(),
-            time(request.received_ms),
-            format_day(lang, &request.due_day).into(),
-            request.clinician.as_str().into(),
-            cell_with_tone(lang.localize(state), tone),
-            time(request.permitted_until_ms),
-            time(request.ended_ms),
-        ]
-    };
     let value = |request: &CopyRequest| {
         object! {
             number: u32 = request.number,
@@ -177,22 +158,16 @@ pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests
             ended_at: Option<String> = rfc3339_if_set(request.ended_ms),
         }
     };
-    let columns = vec![
-        Column::number(Phrase("request")),
-        Column::left(Phrase("patient")),
-        Column::left(Phrase("privacy-received")),
-        Column::left(Phrase("privacy-deadline")),
-        Column::left(Phrase("privacy-clinician")),
-        Column::left(Phrase("state")),
-        Column::left(Phrase("privacy-permitted-until")).only_if_wide(),
-        Column::left(Phrase("end")).only_if_wide(),
-    ];
-    Report {
-        kind: "copy_requests",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("requests", requests.iter().map(value).collect()),
-        table: Table::new(columns, requests.iter().map(row).collect()),
-    }
+    let table = Table::of(requests)
+        .number(Phrase("request"), |request| request.number.to_string())
+        .left(Phrase("patient"), |request| ids::format_id(&request.patient_id))
+        .left(Phrase("privacy-received"), |request| time(request.received_ms))
+        .left(Phrase("privacy-deadline"), |request| format_day(lang, &request.due_day))
+        .left(Phrase("privacy-clinician"), |request| &request.clinician)
+        .left(Phrase("state"), |request| stage_labels(request).cell(lang))
+        .wide(Phrase("privacy-permitted-until"), |request| time(request.permitted_until_ms))
+        .wide(Phrase("end"), |request| time(request.ended_ms));
+    Report::many("copy_requests", "requests", requests.iter().map(value), table).as_of(as_of)
 }
 
 pub(super) fn export_report(lang: Lang, number: u32, file: &str, summary: &CopySummary) -> Report {
@@ -219,10 +194,6 @@ pub(super) fn export_report(lang: Lang, number: u32, file: &str, summary: &CopyS
     };
     let mut fields = vec![(Phrase("file"), file.into()), (Phrase("size"), format_size(lang, summary.bytes).into())];
     fields.extend(counts.map(|(word, count)| (word, count.to_string().into())));
-    Report {
-        kind: "patient_copy",
-        head: Object::default(),
-        items: Items::One("copy", value),
-        table: Table { footer: vec![say!(lang, "privacy-copy-exported", number)], ..Table::from_fields(lang, fields) },
-    }
+    let table = Table::from_fields(lang, fields).with_footer([say!(lang, "privacy-copy-exported", number)]);
+    Report::one("patient_copy", "copy", value, table)
 }

@@ -2,16 +2,16 @@
 
 use super::view::{cell_with_tone, format_day, none_if_default};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::Session;
 use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{Duty, DutyKind, GetDeskResponse};
 use plantao_text::Phrase;
 
-pub(super) async fn run(session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(session: &Session) -> Result<Exit> {
     let duties = super::fetch_duties(&session.operator_cluster()?).await?;
     session.out.print_report(&duties_report(session.out.lang, &duties))?;
     Ok(if duties.duties.iter().any(|duty| duty.due) { Exit::Degraded } else { Exit::Done })
@@ -41,7 +41,7 @@ fn describe_duty(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
 fn state_cell(lang: Lang, duty: &Duty) -> Cell {
     match duty.days_left {
         _ if !duty.due => lang.localize(Phrase("privacy-upcoming")).into(),
-        _ if duty.due_day.is_empty() => cell_with_tone(lang.localize(Phrase("privacy-due")), Tone::Warn),
+        _ if duty.due_day.is_empty() => Cell::phrase(lang, Phrase("privacy-due"), Tone::Warn),
         0 => cell_with_tone(say!(lang, "privacy-due-today"), Tone::Bad),
         days @ 1.. => cell_with_tone(say!(lang, "privacy-days-left", days), Tone::Warn),
         days => cell_with_tone(say!(lang, "privacy-days-late", days = days.unsigned_abs()), Tone::Bad),
@@ -74,10 +74,6 @@ pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
     let columns =
         [Phrase("privacy-duty"), Phrase("privacy-deadline"), Phrase("state"), Phrase("fix")].map(Column::left).into();
     let head = object! { sends_mail: bool = duties.sends_mail, ..report_as_of_fields(duties.as_of.as_ref()) };
-    Report {
-        kind: "desk_duties",
-        head,
-        items: Items::Many("duties", duties.duties.iter().map(value).collect()),
-        table: Table { footer, ..Table::new(columns, duties.duties.iter().map(row).collect()) },
-    }
+    let table = Table::new(columns, duties.duties.iter().map(row).collect()).with_footer(footer);
+    Report::many("desk_duties", "duties", duties.duties.iter().map(value), table).with_head(head)
 }

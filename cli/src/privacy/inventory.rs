@@ -4,12 +4,10 @@
 use super::view::{PrivacyWriteResult, SignedFiles, cell_with_tone};
 use super::{actors, residency};
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Items, Report, Table, Tone, ValueLabels};
+use crate::failure::Result;
+use crate::output::{Cell, Report, Table, Tone, ValueLabels};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
-use crate::session::options::WriteOptions;
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
@@ -88,7 +86,7 @@ impl DataClassArg {
     }
 }
 
-pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     if let Some(InventoryCommand::Set(args)) = args.command {
         return update_inventory_statement(args, &cluster.with_fresh_reads(), session).await;
@@ -100,11 +98,11 @@ pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit, 
     session.print_list(&inventory_report(session.out.lang, &inventory, &files))
 }
 
-async fn update_inventory_statement(args: SetArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn update_inventory_statement(args: SetArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: true };
     let statement = args.apply_to(cluster.client().get_inventory(request).await?.statement.unwrap_or_default());
     let request = SetStatementRequest { header: None, statement: Some(statement) };
-    let changed = cluster.set_statement(&session.write_header(&WriteOptions::default())?, request).await?.changed;
+    let changed = cluster.set_statement(&session.new_write_header()?, request).await?.changed;
     session.print_list(
         &PrivacyWriteResult { action: "inventory.set", number: None, changed }.report(session.out.lang, Vec::new()),
     )
@@ -157,7 +155,7 @@ pub(super) const fn lock_word(state: LockState) -> &'static str {
 pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, files: &SignedFiles) -> Report {
     let statement = inventory.statement.clone().unwrap_or_default();
     let stated = |text: &str| {
-        if text.is_empty() { cell_with_tone(lang.localize(Phrase("privacy-missing")), Tone::Warn) } else { text.into() }
+        if text.is_empty() { Cell::phrase(lang, Phrase("privacy-missing"), Tone::Warn) } else { text.into() }
     };
     let row = |indent: &str, word: Phrase, cell: Cell| vec![format!("{indent}{}", lang.localize(word)).into(), cell];
     let mut rows = vec![
@@ -228,10 +226,6 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
     };
     let footer =
         actors::omission_footnotes(lang, inventory.partial).chain(lacks).chain(files.verify_hint(lang)).collect();
-    Report {
-        kind: "inventory",
-        head: report_as_of_fields(inventory.as_of.as_ref()),
-        items: Items::One("inventory", value),
-        table: Table { rows, footer, ..Table::from_fields(lang, Vec::new()) },
-    }
+    let table = Table { rows, footer, ..Table::from_fields(lang, Vec::new()) };
+    Report::one("inventory", "inventory", value, table).as_of(inventory.as_of.as_ref())
 }

@@ -18,7 +18,7 @@ mod statistics;
 mod view;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, gaps};
 use clap::{Args, Subcommand};
@@ -55,7 +55,7 @@ enum PrivacyCommand {
     Review(review::ReviewArgs),
 }
 
-pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit> {
     let running: LocalBoxFuture<'_, _> = match args.command.unwrap_or(PrivacyCommand::Due) {
         PrivacyCommand::Due => Box::pin(due::run(session)),
         PrivacyCommand::Settings(args) => Box::pin(settings::run(args, session)),

@@ -2,9 +2,9 @@
 
 use super::view::{PrivacyWriteResult, cell_with_tone, none_if_default};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::privacy::erasure::view::place_kind_labels;
 use crate::session::{Session, country, ids};
 use crate::time::rfc3339_if_set;
@@ -60,7 +60,7 @@ enum ResidencyCommand {
     },
 }
 
-pub(super) async fn run(args: ResidencyArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: ResidencyArgs, session: &Session) -> Result<Exit> {
     let cluster = session.operator_cluster()?;
     let lang = session.out.lang;
     let (action, written) = match args.command.unwrap_or(ResidencyCommand::List) {
@@ -92,7 +92,7 @@ fn to_wire(place: &Residence) -> Place {
 }
 
 /// Finds a node or a copy. Disks that alternate at one mount point have the same name, so only their ids distinguish them.
-fn find_node_or_copy(what: Phrase, text: &str, places: &[Residence]) -> Result<Place, Failure> {
+fn find_node_or_copy(what: Phrase, text: &str, places: &[Residence]) -> Result<Place> {
     let has_id = |place: &Residence| {
         format_place_id(place) == text || text.len() >= ID_DIGITS_MIN && format_place_id(place).starts_with(text)
     };
@@ -116,8 +116,8 @@ fn lacks_legal_basis(place: &Residence) -> bool {
 
 fn state_cell(lang: Lang, place: &Residence) -> Cell {
     match place.confirmed_ms {
-        _ if lacks_legal_basis(place) => cell_with_tone(lang.localize(Phrase("privacy-lacks-basis")), Tone::Bad),
-        0 => cell_with_tone(lang.localize(Phrase("privacy-unconfirmed")), Tone::Warn),
+        _ if lacks_legal_basis(place) => Cell::phrase(lang, Phrase("privacy-lacks-basis"), Tone::Bad),
+        0 => Cell::phrase(lang, Phrase("privacy-unconfirmed"), Tone::Warn),
         _ => lang.localize(Phrase("confirmed")).into(),
     }
 }
@@ -148,41 +148,27 @@ pub(super) fn inventory_row(lang: Lang, place: &Residence) -> Vec<Cell> {
 
 pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> Report {
     let GetResidencyResponse { as_of, places, bases } = residency;
-    let row = |place: &Residence| {
-        let [name, country] = [&place.name, &place.country].map(Cell::from);
-        vec![
-            lang.localize(place_kind_labels(place.kind()).phrase).into(),
-            name,
-            country,
-            state_cell(lang, place),
-            format_place_id(place).into(),
-        ]
-    };
     let advice = |place: &Residence| match place.confirmed_ms {
         _ if lacks_legal_basis(place) => {
             Some(say!(lang, "privacy-place-lacks-basis", name = place.name, country = place.country))
         }
         0 => {
             let country = place.country.parse::<Country>().unwrap_or_default();
-            Some(say!(
-                lang,
-                "privacy-confirm-place",
-                name = place.name,
-                command = country::declare_country_command(&to_wire(place), country.as_str())
-            ))
+            let command = country::declare_country_command(&to_wire(place), country.as_str());
+            Some(say!(lang, "privacy-confirm-place", name = place.name, command))
         }
         _ => None,
     };
     let footer = bases.iter().map(|one| say!(lang, "privacy-basis-of", country = one.country, basis = one.basis));
-    let footer = footer.chain(places.iter().filter_map(advice)).collect();
-    let mut columns = Vec::from([Phrase("kind"), Phrase("name"), Phrase("country"), Phrase("state")].map(Column::left));
-    columns.push(Column::left(Phrase("id")).only_if_wide());
+    let footer = footer.chain(places.iter().filter_map(advice));
     let bases = bases.iter().map(|one| object! { country: &str = &one.country, basis: &str = &one.basis });
     let head = object! { bases: Vec<Object> = bases.collect(), ..report_as_of_fields(as_of.as_ref()) };
-    Report {
-        kind: "residency",
-        head,
-        items: Items::Many("places", places.iter().map(to_json).collect()),
-        table: Table { footer, ..Table::new(columns, places.iter().map(row).collect()) },
-    }
+    let table = Table::of(places)
+        .left(Phrase("kind"), |place| lang.localize(place_kind_labels(place.kind()).phrase))
+        .left(Phrase("name"), |place| &place.name)
+        .left(Phrase("country"), |place| &place.country)
+        .left(Phrase("state"), |place| state_cell(lang, place))
+        .wide(Phrase("id"), format_place_id)
+        .with_footer(footer);
+    Report::many("residency", "places", places.iter().map(to_json), table).with_head(head)
 }

@@ -3,18 +3,16 @@
 
 use super::erasure::view::change_report;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::input;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Formatter, Items, Report, Table};
-use crate::session::options::WriteOptions;
+use crate::output::{Cell, Column, Formatter, Report, Table};
 use crate::session::{Session, ids};
 use crate::time::rfc3339_if_set;
 use clap::Subcommand;
 use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::public::v1::{AsOf, GetRetentionResponse, Hold, Retention, SetHoldRequest, SetRetentionRequest};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 
 /// The commands about retention periods and legal holds.
 #[derive(Debug, Subcommand)]
@@ -44,7 +42,7 @@ pub(crate) enum RetentionCommand {
     },
 }
 
-pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     let reader = session.formatter();
     let lang = session.out.lang;
@@ -68,13 +66,13 @@ pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<
         RetentionCommand::Hold { patient, reason } => {
             let patient_id = ids::resolve_patient_label(&cluster, &patient).await?.to_wire();
             let request = SetHoldRequest { header: None, patient_id, reason: input::flag_or_stdin(reason)? };
-            let written = cluster.set_hold(&session.write_header(&WriteOptions::default())?, request).await?;
+            let written = cluster.set_hold(&session.new_write_header()?, request).await?;
             change_report(lang, "retention.hold", written.changed)
         }
         RetentionCommand::Set { years, yes } => {
-            session.confirm_yes_or_no(yes, &say!(lang, "erasure-ask-years", years))?;
+            session.confirm(yes, &text!("erasure-ask-years", years))?;
             let request = SetRetentionRequest { header: None, chart_years: years };
-            let written = cluster.set_retention(&session.write_header(&WriteOptions::default())?, request).await?;
+            let written = cluster.set_retention(&session.new_write_header()?, request).await?;
             change_report(lang, "retention.set", written.changed)
         }
     };
@@ -127,13 +125,9 @@ fn retention_cells(reader: &Formatter<'_>, retention: &Retention) -> [Cell; 7] {
 
 fn expired_retentions_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, retentions: &[Retention]) -> Report {
     let rows = retentions.iter().map(|retention| retention_cells(reader, retention).into()).collect();
-    let footer = Vec::from_iter((!retentions.is_empty()).then(|| say!(reader.lang, "erasure-request-on-page")));
-    Report {
-        kind: "retention_expired",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("terms", retentions.iter().map(retention_json).collect()),
-        table: Table { footer, ..Table::new(RETENTION_COLUMNS.map(Column::left).into(), rows) },
-    }
+    let footer = (!retentions.is_empty()).then(|| say!(reader.lang, "erasure-request-on-page"));
+    let table = Table::new(RETENTION_COLUMNS.map(Column::left).into(), rows).with_footer(footer);
+    Report::many("retention_expired", "terms", retentions.iter().map(retention_json), table).as_of(as_of)
 }
 
 fn retention_report(reader: &Formatter<'_>, chart_years: u32, response: &GetRetentionResponse) -> Report {
@@ -151,34 +145,19 @@ fn retention_report(reader: &Formatter<'_>, chart_years: u32, response: &GetRete
         holds: Vec<Object> = response.holds.iter().map(hold_json).collect(),
         erased_at: Option<String> = rfc3339_if_set(response.erased_ms),
     };
-    Report {
-        kind: "retention",
-        head: report_as_of_fields(response.as_of.as_ref()),
-        items: Items::One("retention", value),
-        table: Table::from_fields(reader.lang, fields),
-    }
+    let table = Table::from_fields(reader.lang, fields);
+    Report::one("retention", "retention", value, table).as_of(response.as_of.as_ref())
 }
 
 fn holds_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, all: &[Hold]) -> Report {
-    let row = |hold: &Hold| {
-        let since = reader.zone.format_minute(hold.set_ms, reader.lang);
-        [ids::format_id(&hold.patient_id), since, ids::format_id(&hold.set_by), hold.reason.clone()]
-            .map(Cell::from)
-            .into()
-    };
-    let columns = vec![
-        Column::left(Phrase("patient")),
-        Column::left(Phrase("start")),
-        Column::left(Phrase("author")).only_if_wide(),
-        Column::left(Phrase("reason")),
-    ];
-    let footer = Vec::from_iter((!all.is_empty()).then(|| say!(reader.lang, "erasure-lift-on-page")));
-    Report {
-        kind: "holds",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("holds", all.iter().map(hold_json).collect()),
-        table: Table { footer, ..Table::new(columns, all.iter().map(row).collect()) },
-    }
+    let footer = (!all.is_empty()).then(|| say!(reader.lang, "erasure-lift-on-page"));
+    let table = Table::of(all)
+        .left(Phrase("patient"), |hold| ids::format_id(&hold.patient_id))
+        .left(Phrase("start"), |hold| reader.zone.format_minute(hold.set_ms, reader.lang))
+        .wide(Phrase("author"), |hold| ids::format_id(&hold.set_by))
+        .left(Phrase("reason"), |hold| &hold.reason)
+        .with_footer(footer);
+    Report::many("holds", "holds", all.iter().map(hold_json), table).as_of(as_of)
 }
 
 #[cfg(test)]

@@ -3,10 +3,10 @@
 use super::actors;
 use super::view::{PrivacyWriteResult, SignedFiles};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::input;
 use crate::output::json::report_as_of_fields;
-use crate::output::{Formatter, Items, Report, Table};
+use crate::output::{Formatter, Report};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
@@ -17,7 +17,7 @@ use plantao_messages::say;
 use plantao_proto::public::v1::{
     AccessReview, GetAccessReviewRequest, GetAccessReviewResponse, SignAccessReviewRequest,
 };
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::PathBuf;
 
 /// The table names the reviews of one year. JSON has all that the node sends.
@@ -51,7 +51,7 @@ struct SignArgs {
     write: WriteOptions,
 }
 
-pub(super) async fn run(args: ReviewArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: ReviewArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     let number = args.number.unwrap_or_default();
     if let Some(ReviewCommand::Sign(args)) = args.command {
@@ -62,14 +62,14 @@ pub(super) async fn run(args: ReviewArgs, session: &Session) -> Result<Exit, Fai
     session.print_list(&review_report(&session.formatter(), &review, &files))
 }
 
-async fn fetch_access_review(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResponse, Failure> {
+async fn fetch_access_review(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResponse> {
     Ok(cluster
         .client()
         .get_access_review(GetAccessReviewRequest { read: Some(cluster.read_options()), number })
         .await?)
 }
 
-async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let remarks = input::flag_or_stdin(args.remarks.unwrap_or_default())?;
     let lang = session.out.lang;
     if !args.yes {
@@ -81,8 +81,7 @@ async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Se
                 .print_stderr(actors::actor_table(lang, &today).render_narrow(lang, session.out.style).trim_end());
         }
         let programs = today.iter().filter(|actor| actor.program).count();
-        session
-            .confirm_yes_or_no(args.yes, &say!(lang, "privacy-ask-sign", people = today.len() - programs, programs))?;
+        session.confirm(args.yes, &text!("privacy-ask-sign", people = today.len() - programs, programs))?;
     }
     let header = session.write_header(&args.write)?;
     let request = SignAccessReviewRequest { header: None, id: header.request_id.to_wire(), remarks };
@@ -103,13 +102,8 @@ fn to_json(review: &AccessReview) -> Object {
 pub(super) fn review_report(reader: &Formatter<'_>, response: &GetAccessReviewResponse, files: &SignedFiles) -> Report {
     let lang = reader.lang;
     let signed = |review: &AccessReview| {
-        say!(
-            lang,
-            "privacy-review-signed",
-            number = review.number,
-            at = reader.zone.format_minute(review.signed_ms, lang),
-            by = review.signed_by
-        )
+        let at = reader.zone.format_minute(review.signed_ms, lang);
+        say!(lang, "privacy-review-signed", number = review.number, at, by = review.signed_by)
     };
     let (title, footer): (_, Vec<_>) = match &response.review {
         Some(review) => {
@@ -122,7 +116,7 @@ pub(super) fn review_report(reader: &Formatter<'_>, response: &GetAccessReviewRe
             (say!(lang, "privacy-review-today"), earlier.chain([say!(lang, "privacy-review-next")]).collect())
         }
     };
-    let footer = actors::omission_footnotes(lang, response.partial).chain(footer).collect();
+    let footer = actors::omission_footnotes(lang, response.partial).chain(footer);
     let head = object! {
         review: Option<Object> = response.review.as_ref().map(to_json),
         reviews: Vec<Object> = response.reviews.iter().map(to_json).collect(),
@@ -130,10 +124,6 @@ pub(super) fn review_report(reader: &Formatter<'_>, response: &GetAccessReviewRe
         files: Option<Object> = files.to_json(),
         ..report_as_of_fields(response.as_of.as_ref()),
     };
-    Report {
-        kind: "access_review",
-        head,
-        items: Items::Many("actors", response.actors.iter().map(actors::to_json).collect()),
-        table: Table { title: Some(title), footer, ..actors::actor_table(lang, &response.actors) },
-    }
+    let table = actors::actor_table(lang, &response.actors).with_footer(footer).with_title(title);
+    Report::many("access_review", "actors", response.actors.iter().map(actors::to_json), table).with_head(head)
 }

@@ -2,15 +2,14 @@
 
 use super::view::format_day;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Cell, Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Cell, Report, Table};
 use crate::session::Session;
-use crate::session::options::WriteOptions;
 use crate::time;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use clap::{Args, value_parser};
 use jiff::civil::Date;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{DeskSettings, SetDeskSettingsRequest};
 use plantao_text::Phrase;
@@ -36,7 +35,7 @@ pub(super) struct SettingsArgs {
     remove_holiday: Vec<String>,
 }
 
-pub(super) async fn run(args: SettingsArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: SettingsArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     let lang = session.out.lang;
     if args == SettingsArgs::default() {
@@ -45,16 +44,15 @@ pub(super) async fn run(args: SettingsArgs, session: &Session) -> Result<Exit, F
     let settings =
         args.apply_to(super::fetch_duties(&cluster.with_fresh_reads()).await?.settings.unwrap_or_default())?;
     let request = SetDeskSettingsRequest { header: None, settings: Some(settings.clone()) };
-    cluster.set_desk_settings(&session.write_header(&WriteOptions::default())?, request).await?;
+    cluster.set_desk_settings(&session.new_write_header()?, request).await?;
     session.print_list(&report(lang, &settings))
 }
 
 impl SettingsArgs {
-    fn apply_to(self, current: DeskSettings) -> Result<DeskSettings, Failure> {
+    fn apply_to(self, current: DeskSettings) -> Result<DeskSettings> {
         let mut holidays = current.holidays;
         if self.remove_holiday.iter().any(|holiday| !holidays.contains(holiday)) {
-            let why = Phrase("cli-cluster-no-such-holiday").to_string();
-            return Err(Failure::BadValue { field: "--remove-holiday", why });
+            return Err(Failure::bad_value("--remove-holiday", Phrase("cli-cluster-no-such-holiday")));
         }
         holidays.retain(|holiday| !self.remove_holiday.contains(holiday));
         holidays.extend(self.add_holiday);
@@ -108,12 +106,7 @@ pub(super) fn report(lang: Lang, settings: &DeskSettings) -> Report {
         small_business: bool = settings.small_business,
         holidays: &[String] = &settings.holidays,
     };
-    Report {
-        kind: "desk_settings",
-        head: Object::default(),
-        items: Items::One("settings", value),
-        table: Table::from_fields(lang, fields),
-    }
+    Report::one("desk_settings", "settings", value, Table::from_fields(lang, fields))
 }
 
 #[cfg(test)]

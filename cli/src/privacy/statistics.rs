@@ -3,10 +3,10 @@
 use super::view::{none_if_default, spreadsheet_report};
 use crate::clinic::agenda::state_name;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::output::files::PrivateOutputFile;
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::Args;
 use plantao_json::object;
@@ -25,7 +25,7 @@ pub(super) struct StatisticsArgs {
     to: Option<PathBuf>,
 }
 
-pub(super) async fn run(StatisticsArgs { year, to }: StatisticsArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(StatisticsArgs { year, to }: StatisticsArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?.with_timeout();
     let lang = session.out.lang;
     let file = to.as_deref().map(PrivateOutputFile::create).transpose()?;
@@ -65,12 +65,6 @@ fn statistics_cell_label(lang: Lang, cell: &StatisticsCell) -> String {
 }
 
 pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> Report {
-    let row = |cell: &StatisticsCell| {
-        let month = format!("{year}-{:02}", cell.month);
-        let label = statistics_cell_label(lang, cell);
-        let [count, patients] = [cell.count, cell.patients].map(|count| count.to_string());
-        [month, cell.unit.clone(), cell.age_band.clone(), label, count, patients].map(Cell::from).into()
-    };
     let value = |cell: &StatisticsCell| {
         object! {
             month: u32 = cell.month,
@@ -82,16 +76,15 @@ pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> 
             patients: u32 = cell.patients,
         }
     };
-    let mut columns = Vec::from(
-        [Phrase("privacy-month"), Phrase("unit"), Phrase("privacy-age-band"), Phrase("what")].map(Column::left),
-    );
-    columns.extend([Phrase("count"), Phrase("privacy-patients")].map(Column::number));
     let head = object! { year: u32 = year, ..report_as_of_fields(counted.as_of.as_ref()) };
     let footer = vec![say!(lang, "privacy-small-cells-left-out")];
-    Report {
-        kind: "statistics",
-        head,
-        items: Items::Many("cells", counted.cells.iter().map(value).collect()),
-        table: Table { footer, ..Table::new(columns, counted.cells.iter().map(row).collect()) },
-    }
+    let table = Table::of(&counted.cells)
+        .left(Phrase("privacy-month"), |cell| format!("{year}-{:02}", cell.month))
+        .left(Phrase("unit"), |cell| &cell.unit)
+        .left(Phrase("privacy-age-band"), |cell| &cell.age_band)
+        .left(Phrase("what"), |cell| statistics_cell_label(lang, cell))
+        .number(Phrase("count"), |cell| cell.count.to_string())
+        .number(Phrase("privacy-patients"), |cell| cell.patients.to_string())
+        .with_footer(footer);
+    Report::many("statistics", "cells", counted.cells.iter().map(value), table).with_head(head)
 }

@@ -1,9 +1,9 @@
 //! Helpers that the privacy views share: dates, signed files, and the result of a write.
 
 use crate::backup::drill::view::verify_command_hint;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::json::signed_files_json;
-use crate::output::{Cell, Items, Report, Table, Tone, files};
+use crate::output::{Cell, Report, Table, Tone, files};
 use crate::time;
 use plantao_json::{Object, object};
 use plantao_messages::Lang;
@@ -31,10 +31,9 @@ pub(super) struct SignedFiles {
 }
 
 impl SignedFiles {
-    pub(super) fn write(out: Option<&Path>, name: &str, report: Option<&SignedReport>) -> Result<Self, Failure> {
+    pub(super) fn write(out: Option<&Path>, name: &str, report: Option<&SignedReport>) -> Result<Self> {
         let Some(directory) = out else { return Ok(Self { paths: None }) };
-        let report =
-            report.ok_or_else(|| Failure::BadResponse { why: Phrase("cli-object-missing-in-answer").to_string() })?;
+        let report = report.ok_or_else(|| Failure::bad_response(Phrase("cli-object-missing-in-answer")))?;
         let contents = [report.json.as_bytes(), &report.signature, report.public_key_pem.as_bytes()];
         Ok(Self { paths: Some(files::write_signed_report(directory, name, contents)?) })
     }
@@ -65,25 +64,14 @@ impl PrivacyWriteResult {
         let outcome = lang.localize(if changed { Phrase("confirmed") } else { Phrase("already-so") });
         let mut fields = vec![(Phrase("outcome"), outcome.into())];
         fields.extend(number.map(|number| (Phrase("privacy-number"), number.to_string().into())));
-        Report {
-            kind: "desk_change",
-            head: Object::default(),
-            items: Items::One(
-                "change",
-                object! { action: &str = action, number: Option<u32> = number, changed: bool = changed },
-            ),
-            table: Table { footer: next, ..Table::from_fields(lang, fields) },
-        }
+        let item = object! { action: &str = action, number: Option<u32> = number, changed: bool = changed };
+        Report::one("desk_change", "change", item, Table::from_fields(lang, fields).with_footer(next))
     }
 }
 
 /// Reports a spreadsheet that was written to `file`.
 pub(super) fn spreadsheet_report(lang: Lang, file: &str, rows: usize, advice: String) -> Report {
     let fields = vec![(Phrase("file"), file.into()), (Phrase("rows"), rows.to_string().into())];
-    Report {
-        kind: "sheet",
-        head: Object::default(),
-        items: Items::One("sheet", object! { file: &str = file, rows: usize = rows }),
-        table: Table { footer: vec![advice], ..Table::from_fields(lang, fields) },
-    }
+    let table = Table::from_fields(lang, fields).with_footer([advice]);
+    Report::one("sheet", "sheet", object! { file: &str = file, rows: usize = rows }, table)
 }

@@ -1,7 +1,7 @@
 //! The cluster API as commands use it: whole lists instead of pages, read options from the command line, and errors as failures
 //! that the CLI can explain. Only this file calls the client's public services.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{StreamExt as _, TryStreamExt as _};
@@ -24,7 +24,7 @@ pub(crate) const WITH_CONTENT: bool = true;
 pub(crate) const WITHOUT_CONTENT: bool = false;
 
 /// A complete list, and the log position that it reflects.
-pub(crate) type ListResult<T> = Result<(Option<AsOf>, Vec<T>), Failure>;
+pub(crate) type ListResult<T> = Result<(Option<AsOf>, Vec<T>)>;
 
 /// The header of a write. Every retry sends the same header.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -73,7 +73,7 @@ macro_rules! lists {
                     }
                     token = answer.next_page_token;
                 }
-                Err(Failure::BadResponse { why: text!("cli-list-of-more-than-pages", pages_max = PAGES_MAX).to_string() })
+                Err(Failure::bad_response(text!("cli-list-of-more-than-pages", pages_max = PAGES_MAX)))
             }
         )*}
     };
@@ -84,10 +84,10 @@ macro_rules! lists {
 
 impl ClusterCalls {
     /// Lists the heads of a patient's records as one response, with the first page's log position and gaps.
-    pub(crate) async fn records(&self, request: v1::ListRecordsRequest) -> Result<v1::ListRecordsResponse, Failure> {
+    pub(crate) async fn records(&self, request: v1::ListRecordsRequest) -> Result<v1::ListRecordsResponse> {
         let page = |token| {
             let page = Some(v1::Page { size: PAGE_ITEMS, token });
-            self.cluster.list_records(v1::ListRecordsRequest { read: Some(self.read_options), page, ..request.clone() })
+            self.cluster.list_records(v1::ListRecordsRequest { read: self.read(), page, ..request.clone() })
         };
         let mut all = page(Default::default()).await?;
         for _ in 0..PAGES_MAX {
@@ -98,7 +98,7 @@ impl ClusterCalls {
             all.records.extend(next.records);
             all.next_page_token = next.next_page_token;
         }
-        Err(Failure::BadResponse { why: text!("cli-list-of-more-than-pages", pages_max = PAGES_MAX).to_string() })
+        Err(Failure::bad_response(text!("cli-list-of-more-than-pages", pages_max = PAGES_MAX)))
     }
 }
 
@@ -143,7 +143,7 @@ macro_rules! writes {
     ($($(#[$doc:meta])* $name:ident($request:ident);)*) => {
         impl ClusterCalls {$(
             $(#[$doc])*
-            pub(crate) async fn $name(&self, header: &WriteHeader, mut request: v1::$request) -> Result<WriteConfirmation, Failure> {
+            pub(crate) async fn $name(&self, header: &WriteHeader, mut request: v1::$request) -> Result<WriteConfirmation> {
                 request.header = header.to_wire();
                 let written = with_timeout(header, self.cluster.$name(request.clone())).await;
                 let Some(next) = self.correct_clock_skew(header, &written) else { return written };
@@ -254,8 +254,8 @@ impl ClusterCalls {
     }
 
     /// Returns the country of each node and backup copy, and the legal bases for transfers abroad.
-    pub(crate) async fn residency(&self) -> Result<v1::GetResidencyResponse, Failure> {
-        Ok(self.cluster.get_residency(v1::GetResidencyRequest { read: Some(self.read_options) }).await?)
+    pub(crate) async fn residency(&self) -> Result<v1::GetResidencyResponse> {
+        Ok(self.cluster.get_residency(v1::GetResidencyRequest { read: self.read() }).await?)
     }
 
     /// Returns the underlying client, for multi-step operations that the client library implements.
@@ -264,11 +264,7 @@ impl ClusterCalls {
     }
 
     /// Returns a header for a retry, if the cluster refused a new request only because this computer's clock is wrong.
-    fn correct_clock_skew(
-        &self,
-        header: &WriteHeader,
-        written: &Result<WriteConfirmation, Failure>,
-    ) -> Option<WriteHeader> {
+    fn correct_clock_skew(&self, header: &WriteHeader, written: &Result<WriteConfirmation>) -> Option<WriteHeader> {
         let Err(Failure::Rejected(refusal)) = written else { return None };
         if header.timeout.is_some() {
             // The caller supplied the request id, so an earlier attempt may already have been applied.
@@ -278,27 +274,29 @@ impl ClusterCalls {
         Some(WriteHeader { not_after_ms: next.not_after_ms, ..*header })
     }
 
+    /// The `read` field of a request.
+    fn read(&self) -> Option<ReadOptions> {
+        Some(self.read_options)
+    }
+
     pub(crate) fn read_options(&self) -> ReadOptions {
         self.read_options
     }
 
     /// Lists the computers that back up to the cluster, and the web app addresses that serve restic.
-    pub(crate) async fn list_computers(&self) -> Result<v1::ListComputersResponse, Failure> {
-        Ok(self.cluster.list_computers(v1::ListComputersRequest { read: Some(self.read_options) }).await?)
+    pub(crate) async fn list_computers(&self) -> Result<v1::ListComputersResponse> {
+        Ok(self.cluster.list_computers(v1::ListComputersRequest { read: self.read() }).await?)
     }
 
     /// Lists the restic snapshots from which a computer can be restored.
-    pub(crate) async fn list_snapshots(&self, name: &str, as_of_ms: i64) -> Result<v1::ListSnapshotsResponse, Failure> {
-        let request = v1::ListSnapshotsRequest { read: Some(self.read_options), name: name.to_owned(), as_of_ms };
+    pub(crate) async fn list_snapshots(&self, name: &str, as_of_ms: i64) -> Result<v1::ListSnapshotsResponse> {
+        let request = v1::ListSnapshotsRequest { read: self.read(), name: name.to_owned(), as_of_ms };
         Ok(self.cluster.list_snapshots(request).await?)
     }
 
     /// Lists the computers as the fastest node knows them, even without a majority. Each node is asked once.
     pub(crate) async fn list_computers_from_any_node(&self) -> Option<Vec<v1::Computer>> {
-        let once =
-            self.cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..self.cluster.policy().clone() });
-        let nodes: Vec<Cluster> =
-            once.addresses().into_iter().filter_map(|address| once.with_only_endpoint(address)).collect();
+        let nodes = self.single_nodes();
         let request = || v1::ListComputersRequest { read: Some(LOCAL) };
         let mut requests: FuturesUnordered<_> = nodes.iter().map(|node| node.list_computers(request())).collect();
         while let Some(response) = requests.next().await {
@@ -309,15 +307,21 @@ impl ClusterCalls {
         None
     }
 
+    /// Returns one client for each node, which makes a single attempt.
+    fn single_nodes(&self) -> Vec<Cluster> {
+        let once = without_read_retries(&self.cluster);
+        once.addresses().into_iter().filter_map(|address| once.with_only_endpoint(address)).collect()
+    }
+
     /// Returns the passwords of a computer whose handover was confirmed. The read is audited and announced.
-    pub(crate) async fn fetch_computer_secrets(&self, name: &str) -> Result<v1::ComputerSecrets, Failure> {
+    pub(crate) async fn fetch_computer_secrets(&self, name: &str) -> Result<v1::ComputerSecrets> {
         Ok(self.cluster.collect_secrets(name.to_owned()).await?)
     }
 
     /// Returns the units' time zones. One page has room for ten times the largest cluster.
-    pub(crate) async fn unit_zones(&self) -> Result<Vec<v1::UnitZone>, Failure> {
+    pub(crate) async fn unit_zones(&self) -> Result<Vec<v1::UnitZone>> {
         let page = Some(v1::Page { size: PAGE_ITEMS, ..v1::Page::default() });
-        match self.cluster.list_units(v1::ListUnitsRequest { read: Some(self.read_options), page }).await {
+        match self.cluster.list_units(v1::ListUnitsRequest { read: self.read(), page }).await {
             Ok(response) => Ok(response.zones),
             // The off-site node shows the agenda, but not the directory.
             Err(error) if error.code() == Some(code::NO_ROOT_KEY) => Ok(Vec::new()),
@@ -326,36 +330,33 @@ impl ClusterCalls {
     }
 
     /// Returns the id of the patient whom an import source calls `label`, whether or not that patient is registered.
-    pub(crate) async fn patient_id(&self, label: &str) -> Result<Id, Failure> {
+    pub(crate) async fn patient_id(&self, label: &str) -> Result<Id> {
         let ids = self.cluster.patient_ids_for_labels(&[label.to_owned()], self.read_options).await?;
-        ids.first().copied().ok_or_else(|| Failure::BadResponse { why: Phrase("cli-id-missing-in-answer").to_string() })
+        ids.first().copied().ok_or_else(|| Failure::bad_response(Phrase("cli-id-missing-in-answer")))
     }
 
     /// Reads a patient. The read is audited.
-    pub(crate) async fn patient(&self, id: Id, version: u32) -> Result<(Option<AsOf>, v1::Patient), Failure> {
-        let request = v1::GetPatientRequest { read: Some(self.read_options), patient_id: id.to_wire(), version };
+    pub(crate) async fn patient(&self, id: Id, version: u32) -> Result<(Option<AsOf>, v1::Patient)> {
+        let request = v1::GetPatientRequest { read: self.read(), patient_id: id.to_wire(), version };
         let response = self.cluster.get_patient(request).await?;
         Ok((response.as_of, require_field(response.patient)?))
     }
 
     /// Searches for patients. The search is audited.
-    pub(crate) async fn find_patients(&self, by: Find) -> Result<v1::FindPatientsResponse, Failure> {
-        let by = Some(by);
-        Ok(self.cluster.find_patients(v1::FindPatientsRequest { read: Some(self.read_options), by }).await?)
+    pub(crate) async fn find_patients(&self, by: Find) -> Result<v1::FindPatientsResponse> {
+        Ok(self.cluster.find_patients(v1::FindPatientsRequest { read: self.read(), by: Some(by) }).await?)
     }
 
     /// Reads a booking. With `content` the response includes the document, and the read is audited.
-    pub(crate) async fn appointment(&self, id: Id, content: bool) -> Result<(Option<AsOf>, v1::Appointment), Failure> {
-        let request =
-            v1::GetAppointmentRequest { read: Some(self.read_options), appointment_id: id.to_wire(), content };
+    pub(crate) async fn appointment(&self, id: Id, content: bool) -> Result<(Option<AsOf>, v1::Appointment)> {
+        let request = v1::GetAppointmentRequest { read: self.read(), appointment_id: id.to_wire(), content };
         let response = self.cluster.get_appointment(request).await?;
         Ok((response.as_of, require_field(response.appointment)?))
     }
 
     /// Lists the versions of a booking. The read is audited.
-    pub(crate) async fn appointment_versions(&self, id: Id) -> Result<v1::ListAppointmentVersionsResponse, Failure> {
-        let request =
-            v1::ListAppointmentVersionsRequest { read: Some(self.read_options), appointment_id: id.to_wire() };
+    pub(crate) async fn appointment_versions(&self, id: Id) -> Result<v1::ListAppointmentVersionsResponse> {
+        let request = v1::ListAppointmentVersionsRequest { read: self.read(), appointment_id: id.to_wire() };
         Ok(self.cluster.list_appointment_versions(request).await?)
     }
 
@@ -363,12 +364,12 @@ impl ClusterCalls {
     pub(crate) async fn describe_restore_scope(
         &self,
         request: v1::DescribeRestoreScopeRequest,
-    ) -> Result<v1::DescribeRestoreScopeResponse, Failure> {
+    ) -> Result<v1::DescribeRestoreScopeResponse> {
         self.cluster.describe_restore_scope(request).await.map_err(Failure::from_admin_error)
     }
 
     /// Returns what a restore would change.
-    pub(crate) async fn plan_restore(&self, request: v1::PlanRestoreRequest) -> Result<RestorePlan, Failure> {
+    pub(crate) async fn plan_restore(&self, request: v1::PlanRestoreRequest) -> Result<RestorePlan> {
         self.cluster.plan_restore(request).await.map_err(Failure::from_admin_error)
     }
 
@@ -377,66 +378,58 @@ impl ClusterCalls {
         &self,
         request: v1::ApplyRestoreRequest,
         on_done: impl FnMut(&v1::apply_restore_response::Done),
-    ) -> Result<RestorePlan, Failure> {
+    ) -> Result<RestorePlan> {
         self.cluster.apply_restore(request, on_done).await.map_err(Failure::from_admin_error)
     }
 
     /// Reads a record. The read is audited.
-    pub(crate) async fn record(&self, id: Id, version: u32) -> Result<v1::GetRecordResponse, Failure> {
-        let request = v1::GetRecordRequest { read: Some(self.read_options), record_id: id.to_wire(), version };
+    pub(crate) async fn record(&self, id: Id, version: u32) -> Result<v1::GetRecordResponse> {
+        let request = v1::GetRecordRequest { read: self.read(), record_id: id.to_wire(), version };
         Ok(self.cluster.get_record(request).await?)
     }
 
     /// Reads a consent. The read is audited.
-    pub(crate) async fn consent(&self, id: Id) -> Result<(Option<AsOf>, v1::Consent), Failure> {
-        let request = v1::GetConsentRequest { read: Some(self.read_options), consent_id: id.to_wire() };
+    pub(crate) async fn consent(&self, id: Id) -> Result<(Option<AsOf>, v1::Consent)> {
+        let request = v1::GetConsentRequest { read: self.read(), consent_id: id.to_wire() };
         let response = self.cluster.get_consent(request).await?;
         Ok((response.as_of, require_field(response.consent)?))
     }
 
     /// Reads an image's metadata. The read is audited.
-    pub(crate) async fn image(&self, id: Id) -> Result<(Option<AsOf>, v1::Image), Failure> {
-        let request = v1::GetImageRequest { read: Some(self.read_options), image_id: id.to_wire() };
+    pub(crate) async fn image(&self, id: Id) -> Result<(Option<AsOf>, v1::Image)> {
+        let request = v1::GetImageRequest { read: self.read(), image_id: id.to_wire() };
         let response = self.cluster.get_image(request).await?;
         Ok((response.as_of, require_field(response.image)?))
     }
 
     /// Has a node read an image back and obtain a proof of each copy. The read is audited.
-    pub(crate) async fn verify_image(&self, id: Id) -> Result<v1::VerifyImageResponse, Failure> {
-        let request = v1::VerifyImageRequest { read: Some(self.read_options), image_id: id.to_wire() };
+    pub(crate) async fn verify_image(&self, id: Id) -> Result<v1::VerifyImageResponse> {
+        let request = v1::VerifyImageRequest { read: self.read(), image_id: id.to_wire() };
         Ok(self.cluster.verify_image(request).await?)
     }
 
     /// The open pending items that the caller may see, without content.
-    pub(crate) async fn pending_items(&self, unit: Option<Id>) -> Result<Vec<v1::Pending>, Failure> {
-        let request =
-            v1::ListPendingRequest { read: Some(self.read_options), unit_id: to_wire(unit), ..Default::default() };
+    pub(crate) async fn pending_items(&self, unit: Option<Id>) -> Result<Vec<v1::Pending>> {
+        let request = v1::ListPendingRequest { read: self.read(), unit_id: to_wire(unit), ..Default::default() };
         Ok(self.cluster.pending(request).try_collect().await?)
     }
 
     /// Reads an open pending item. With `content` the response includes both sides, and the read is audited.
-    pub(crate) async fn pending_item(&self, id: Id, content: bool) -> Result<Option<v1::Pending>, Failure> {
-        let request = v1::ListPendingRequest {
-            read: Some(self.read_options),
-            pending_id: id.to_wire(),
-            content,
-            ..Default::default()
-        };
+    pub(crate) async fn pending_item(&self, id: Id, content: bool) -> Result<Option<v1::Pending>> {
+        let request =
+            v1::ListPendingRequest { read: self.read(), pending_id: id.to_wire(), content, ..Default::default() };
         Ok(self.cluster.list_pending(request).await?.items.pop())
     }
 
     /// Returns the results of provisional requests, in the order given. Only the node that accepted a request knows that it is
     /// still waiting, so every node is asked if the first node does not know all requests.
-    pub(crate) async fn request_results(&self, requests: &[Id]) -> Result<Vec<v1::RequestResult>, Failure> {
+    pub(crate) async fn request_results(&self, requests: &[Id]) -> Result<Vec<v1::RequestResult>> {
         let is_unknown = |result: &v1::RequestResult| result.state() == v1::ResultState::Unspecified;
         let mut results = fetch_request_results(&self.cluster, self.read_options, requests).await?;
         if !results.iter().any(is_unknown) {
             return Ok(results);
         }
-        let once =
-            self.cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..self.cluster.policy().clone() });
-        let nodes: Vec<Cluster> =
-            once.addresses().into_iter().filter_map(|address| once.with_only_endpoint(address)).collect();
+        let nodes = self.single_nodes();
         let answers = join_all(nodes.iter().map(|node| fetch_request_results(node, LOCAL, requests))).await;
         for response in answers.into_iter().flatten() {
             for (result, other) in results.iter_mut().zip(response).filter(|(result, _)| is_unknown(result)) {
@@ -446,56 +439,58 @@ impl ClusterCalls {
         Ok(results)
     }
 
-    pub(crate) async fn audit_entries(
-        &self,
-        request: v1::ListEntriesRequest,
-    ) -> Result<v1::ListEntriesResponse, Failure> {
-        Ok(self.cluster.list_entries(v1::ListEntriesRequest { read: Some(self.read_options), ..request }).await?)
+    pub(crate) async fn audit_entries(&self, request: v1::ListEntriesRequest) -> Result<v1::ListEntriesResponse> {
+        Ok(self.cluster.list_entries(v1::ListEntriesRequest { read: self.read(), ..request }).await?)
     }
 
     /// Has a node recompute the hash chain of the audit trail.
-    pub(crate) async fn verify_audit_trail(&self) -> Result<v1::VerifyTrailResponse, Failure> {
-        Ok(self.cluster.verify_trail(v1::VerifyTrailRequest { read: Some(self.read_options) }).await?)
+    pub(crate) async fn verify_audit_trail(&self) -> Result<v1::VerifyTrailResponse> {
+        Ok(self.cluster.verify_trail(v1::VerifyTrailRequest { read: self.read() }).await?)
     }
 
     /// Returns the retention period of charts, the erasure list's size and the state of the keys.
-    pub(crate) async fn privacy_state(&self) -> Result<v1::GetPrivacyResponse, Failure> {
-        Ok(self.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(self.read_options) }).await?)
+    pub(crate) async fn privacy_state(&self) -> Result<v1::GetPrivacyResponse> {
+        Ok(self.cluster.get_privacy(v1::GetPrivacyRequest { read: self.read() }).await?)
     }
 
     /// Returns a patient's retention period and legal holds. The read is audited.
-    pub(crate) async fn retention(&self, patient: Id) -> Result<v1::GetRetentionResponse, Failure> {
-        let request = v1::GetRetentionRequest { read: Some(self.read_options), patient_id: patient.to_wire() };
+    pub(crate) async fn retention(&self, patient: Id) -> Result<v1::GetRetentionResponse> {
+        let request = v1::GetRetentionRequest { read: self.read(), patient_id: patient.to_wire() };
         Ok(self.cluster.get_retention(request).await?)
     }
 
     /// The signed report of an erasure that was carried out.
-    pub(crate) async fn erasure_report(&self, number: u32) -> Result<v1::GetErasureReportResponse, Failure> {
-        let request = v1::GetErasureReportRequest { read: Some(self.read_options), number };
+    pub(crate) async fn erasure_report(&self, number: u32) -> Result<v1::GetErasureReportResponse> {
+        let request = v1::GetErasureReportRequest { read: self.read(), number };
         Ok(self.cluster.get_erasure_report(request).await?)
     }
 
     /// The signed list of destroyed keys.
-    pub(crate) async fn erasure_list(&self) -> Result<String, Failure> {
-        Ok(self.cluster.get_erasure_list(v1::GetErasureListRequest { read: Some(self.read_options) }).await?.list)
+    pub(crate) async fn erasure_list(&self) -> Result<String> {
+        Ok(self.cluster.get_erasure_list(v1::GetErasureListRequest { read: self.read() }).await?.list)
     }
 
     /// Uploads a saved erasure list. An empty `list` declares that no newer list exists.
-    pub(crate) async fn load_erasure_list(&self, list: Vec<u8>) -> Result<v1::LoadErasureListResponse, Failure> {
+    pub(crate) async fn load_erasure_list(&self, list: Vec<u8>) -> Result<v1::LoadErasureListResponse> {
         Ok(self.cluster.load_erasure_list(v1::LoadErasureListRequest { list: list.into() }).await?)
     }
+}
+
+/// Returns a client that makes one attempt for each address.
+pub(crate) fn without_read_retries(cluster: &Cluster) -> Cluster {
+    cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() })
 }
 
 async fn fetch_request_results(
     cluster: &Cluster,
     read: ReadOptions,
     requests: &[Id],
-) -> Result<Vec<v1::RequestResult>, Failure> {
+) -> Result<Vec<v1::RequestResult>> {
     let request_ids = requests.iter().map(|id| id.to_wire()).collect();
     let request = v1::GetResultsRequest { read: Some(read), request_ids };
     let response = cluster.accepting_provisional().get_results(request).await?;
     if response.results.len() != requests.len() {
-        return Err(Failure::BadResponse { why: Phrase("cli-number-of-results").to_string() });
+        return Err(Failure::bad_response(Phrase("cli-number-of-results")));
     }
     Ok(response.results)
 }
@@ -504,27 +499,22 @@ fn to_wire<B: Default + From<Vec<u8>>>(id: Option<Id>) -> B {
     id.map_or_else(B::default, |id| id.as_bytes().to_vec().into())
 }
 
-fn require_field<T>(part: Option<T>) -> Result<T, Failure> {
-    part.ok_or_else(|| Failure::BadResponse { why: Phrase("cli-object-missing-in-answer").to_string() })
+fn require_field<T>(part: Option<T>) -> Result<T> {
+    part.ok_or_else(|| Failure::bad_response(Phrase("cli-object-missing-in-answer")))
 }
 
 /// Waits for a write up to the timeout in `header`. After a timeout the outcome is always unknown.
 async fn with_timeout(
     header: &WriteHeader,
     write: impl Future<Output = Result<WriteConfirmation, Error>>,
-) -> Result<WriteConfirmation, Failure> {
+) -> Result<WriteConfirmation> {
     let written = match header.timeout {
         None => write.await,
-        Some(timeout) => match tokio::time::timeout(timeout, write).await {
-            Ok(written) => written,
-            Err(_) => {
-                return Err(Failure::UnknownOutcome {
-                    request_id: header.request_id.to_string(),
-                    not_after_ms: header.not_after_ms,
-                    why: Phrase("service-no-answer-in-time").to_string(),
-                });
-            }
-        },
+        Some(timeout) => tokio::time::timeout(timeout, write).await.map_err(|_| Failure::UnknownOutcome {
+            request_id: header.request_id.to_string(),
+            not_after_ms: header.not_after_ms,
+            why: Phrase("service-no-answer-in-time").to_string(),
+        })?,
     };
     written.map_err(|error| Failure::from_write_error(error, header.not_after_ms))
 }

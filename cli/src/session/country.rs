@@ -4,12 +4,11 @@
 //! flag or question ─► abroad? its basis is recorded, or the command ends ─► the command's own work ─► confirm
 //! ```
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::input;
 use crate::output::failure_message::RefusalSubject;
-use crate::output::format_failure;
+use crate::output::{escape, format_failure};
 use crate::session::calls::ClusterCalls;
-use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
 use clap::Args;
 use plantao_client::WriteConfirmation;
@@ -17,7 +16,7 @@ use plantao_client::country::{Country, LegalBasis};
 use plantao_messages::say;
 use plantao_proto::public::v1::declare_country_request::Place;
 use plantao_proto::public::v1::{DeclareCountryRequest, SetTransferBasisRequest, TransferBasis};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::fmt::Display;
 use std::str::FromStr;
 
@@ -56,13 +55,12 @@ impl CountryArgs {
         place: &str,
         question: CountryPrompt,
         session: &Session,
-    ) -> Result<Option<Country>, Failure> {
+    ) -> Result<Option<Country>> {
         let country = match &self.country {
             Some(country) => country.clone(),
             None if question == CountryPrompt::Skip => return Ok(None),
             None => {
-                let question =
-                    say!(session.out.lang, "privacy-ask-country", place = crate::output::escape::sanitize(place));
+                let question = say!(session.out.lang, "privacy-ask-country", place = escape::sanitize(place));
                 prompt_until_valid(format!("{question} [{}]:", Country::default()), session).await?.unwrap_or_default()
             }
         };
@@ -72,11 +70,7 @@ impl CountryArgs {
 }
 
 /// Records `basis`. If none is given, a foreign country must already have a legal basis, or the user is asked for one.
-pub(crate) async fn ensure_legal_basis(
-    country: &Country,
-    basis: Option<&LegalBasis>,
-    session: &Session,
-) -> Result<(), Failure> {
+pub(crate) async fn ensure_legal_basis(country: &Country, basis: Option<&LegalBasis>, session: &Session) -> Result<()> {
     if basis.is_none() && !country.is_abroad() {
         return Ok(());
     }
@@ -100,22 +94,18 @@ pub(crate) async fn set_legal_basis(
     basis: Option<&LegalBasis>,
     cluster: &ClusterCalls,
     session: &Session,
-) -> Result<WriteConfirmation, Failure> {
+) -> Result<WriteConfirmation> {
     if !country.is_abroad() {
-        return Err(Failure::BadValue { field: "--basis", why: Phrase("cli-data-in-brazil-needs").to_string() });
+        return Err(Failure::bad_value("--basis", Phrase("cli-data-in-brazil-needs")));
     }
     let basis = TransferBasis { country: country.to_string(), basis: basis.map_or("", LegalBasis::as_str).to_owned() };
     let request = SetTransferBasisRequest { header: None, basis: Some(basis) };
-    cluster.set_transfer_basis(&session.write_header(&WriteOptions::default())?, request).await
+    cluster.set_transfer_basis(&session.new_write_header()?, request).await
 }
 
-pub(crate) async fn declare_country(
-    place: Place,
-    country: &Country,
-    session: &Session,
-) -> Result<WriteConfirmation, Failure> {
+pub(crate) async fn declare_country(place: Place, country: &Country, session: &Session) -> Result<WriteConfirmation> {
     let request = DeclareCountryRequest { header: None, place: Some(place), country: country.to_string() };
-    session.operator_cluster()?.declare_country(&session.write_header(&WriteOptions::default())?, request).await
+    session.operator_cluster()?.declare_country(&session.new_write_header()?, request).await
 }
 
 /// As [`declare_country`], after the node has joined or the copy was written. That work is done, so a failure only prints a remark.
@@ -127,11 +117,7 @@ pub(crate) async fn declare_country_or_warn(place: Place, country: &Country, ses
 }
 
 pub(crate) fn print_declare_hint(place: &Place, country: &Country, session: &Session) {
-    session.out.print_stderr(&say!(
-        session.out.lang,
-        "privacy-country-not-recorded",
-        command = declare_country_command(place, country.as_str())
-    ));
+    session.warn(text!("privacy-country-not-recorded", command = declare_country_command(place, country.as_str())));
 }
 
 pub(crate) fn declare_country_command(place: &Place, country: &str) -> String {
@@ -142,10 +128,7 @@ pub(crate) fn declare_country_command(place: &Place, country: &str) -> String {
 }
 
 /// Prompts until the answer can be parsed. Returns `None` for an empty answer.
-async fn prompt_until_valid<T: FromStr<Err: Display>>(
-    question: String,
-    session: &Session,
-) -> Result<Option<T>, Failure> {
+async fn prompt_until_valid<T: FromStr<Err: Display>>(question: String, session: &Session) -> Result<Option<T>> {
     loop {
         // The prompt runs on its own thread, so that Ctrl-C still ends the command.
         let question = question.clone();

@@ -11,12 +11,8 @@ const LOW_LATENCY_HALF_TRIP_MS_MAX: u64 = 200;
 /// Returns the peers that the reporting node reaches over a high-latency link.
 pub(crate) fn high_latency_peers(status: &GetStatusResponse) -> impl Iterator<Item = u64> {
     let far = status.members.iter().filter(|other| other.clock_uncertainty_ms > Some(LOW_LATENCY_HALF_TRIP_MS_MAX));
-    far.map(|other| other.node_id).filter(|node| {
-        status
-            .links
-            .iter()
-            .any(|link| link.reachable && (link.from_node_id, link.to_node_id) == (status.node_id, *node))
-    })
+    let own = status.links.iter().filter(|link| link.reachable && link.from_node_id == status.node_id);
+    far.map(|other| other.node_id).filter(move |node| own.clone().any(|link| link.to_node_id == *node))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Makes the installation's commands idempotent. If the object exists as requested, the command succeeds. Otherwise the command
 //! names the differences.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::Report;
 use crate::session::Session;
 use plantao_json::object;
@@ -27,16 +27,12 @@ impl Differences {
     }
 
     /// Fails if there is a difference, and blames the value of the flag `field`.
-    pub(crate) fn ensure_none_for_flag(self, field: &'static str) -> Result<(), Failure> {
-        if self.descriptions.is_empty() {
-            Ok(())
-        } else {
-            Err(Failure::BadValue { field, why: self.descriptions.join("; ") })
-        }
+    pub(crate) fn ensure_none_for_flag(self, field: &'static str) -> Result<()> {
+        if self.descriptions.is_empty() { Ok(()) } else { Err(Failure::bad_value(field, self.descriptions.join("; "))) }
     }
 
     /// Fails if there is a difference. `remedy` says how to change the object.
-    pub(crate) fn ensure_none(self, remedy: impl Display) -> Result<(), Failure> {
+    pub(crate) fn ensure_none(self, remedy: impl Display) -> Result<()> {
         if self.descriptions.is_empty() {
             return Ok(());
         }
@@ -50,9 +46,8 @@ pub(crate) const UNCHANGED: bool = false;
 
 impl Session {
     /// Prints a result with the key `changed`, and tells a person if nothing has changed.
-    pub(crate) fn report_change(&self, mut report: Report, changed: bool) -> Result<(), Failure> {
-        report.head.extend(object! { changed: bool = changed });
-        self.out.print_report(&report)?;
+    pub(crate) fn report_change(&self, report: Report, changed: bool) -> Result<()> {
+        self.out.print_report(&report.with_head(object! { changed: bool = changed }))?;
         if !changed {
             self.print_hint(Phrase("install-unchanged").local());
         }

@@ -1,6 +1,6 @@
 //! Parses ids as people type them: a UUID, a label such as `centro-prof-1`, or an id prefix if the candidates can be listed.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_text::Phrase;
@@ -14,12 +14,9 @@ const MATCHES_SHOWN: usize = 5;
 
 /// Formats an id from a wire message. An absent id gives the empty string.
 pub(crate) fn format_id(bytes: &[u8]) -> String {
-    if bytes.is_empty() {
-        return String::new();
-    }
     match Id::from_wire(bytes) {
         Ok(id) => id.to_string(),
-        // A digest, or an id of a length that this version does not know.
+        // No id, a digest, or an id of a length that this version does not know.
         Err(_) => hex(bytes),
     }
 }
@@ -30,7 +27,7 @@ pub(crate) fn hex(bytes: &[u8]) -> String {
 }
 
 /// Parses a UUID, or derives the id from an import's label, without asking the cluster.
-pub(crate) fn parse_id(what: Phrase, kind: LabelKind, text: &str) -> Result<Id, Failure> {
+pub(crate) fn parse_id(what: Phrase, kind: LabelKind, text: &str) -> Result<Id> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -43,12 +40,7 @@ pub(crate) fn parse_id(what: Phrase, kind: LabelKind, text: &str) -> Result<Id, 
 }
 
 /// Picks one of `candidates` by label or by a unique id prefix. Each candidate is an id and a label, which may be empty.
-pub(crate) fn pick_candidate(
-    what: Phrase,
-    kind: LabelKind,
-    text: &str,
-    candidates: &[(Id, String)],
-) -> Result<Id, Failure> {
+pub(crate) fn pick_candidate(what: Phrase, kind: LabelKind, text: &str, candidates: &[(Id, String)]) -> Result<Id> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -72,8 +64,7 @@ pub(crate) fn pick_candidate(
     let prefix = text.replace('-', "").to_ascii_lowercase();
     if prefix.len() >= PREFIX_CHARS_MIN && prefix.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         let begins = |id: &Id| hex(id.as_bytes()).starts_with(&prefix);
-        let matches = candidates.iter().filter(|(id, _)| begins(id)).map(|(id, _)| *id);
-        if let Some(found) = one_of(matches.collect()) {
+        if let Some(found) = one_of(candidates.iter().map(|(id, _)| *id).filter(begins).collect()) {
             return found;
         }
     }
@@ -81,7 +72,7 @@ pub(crate) fn pick_candidate(
 }
 
 /// Resolves a unit by id, short name or prefix.
-pub(crate) async fn resolve_unit(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
+pub(crate) async fn resolve_unit(cluster: &ClusterCalls, text: &str) -> Result<Id> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -91,7 +82,7 @@ pub(crate) async fn resolve_unit(cluster: &ClusterCalls, text: &str) -> Result<I
 }
 
 /// As [`resolve_unit`], for an optional argument.
-pub(crate) async fn resolve_optional_unit(cluster: &ClusterCalls, text: Option<&str>) -> Result<Option<Id>, Failure> {
+pub(crate) async fn resolve_optional_unit(cluster: &ClusterCalls, text: Option<&str>) -> Result<Option<Id>> {
     match text {
         None => Ok(None),
         Some(text) => resolve_unit(cluster, text).await.map(Some),
@@ -99,7 +90,7 @@ pub(crate) async fn resolve_optional_unit(cluster: &ClusterCalls, text: Option<&
 }
 
 /// Resolves a professional by id, label or prefix.
-pub(crate) async fn resolve_practitioner(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
+pub(crate) async fn resolve_practitioner(cluster: &ClusterCalls, text: &str) -> Result<Id> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -109,7 +100,7 @@ pub(crate) async fn resolve_practitioner(cluster: &ClusterCalls, text: &str) -> 
 }
 
 /// Resolves a room by id, label or prefix.
-pub(crate) async fn resolve_room(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
+pub(crate) async fn resolve_room(cluster: &ClusterCalls, text: &str) -> Result<Id> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -119,7 +110,7 @@ pub(crate) async fn resolve_room(cluster: &ClusterCalls, text: &str) -> Result<I
 }
 
 /// Resolves a patient by id, label or prefix. Only the cluster can resolve a label, because it derives the id with a secret key.
-pub(crate) async fn resolve_patient(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
+pub(crate) async fn resolve_patient(cluster: &ClusterCalls, text: &str) -> Result<Id> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -133,7 +124,7 @@ pub(crate) async fn resolve_patient(cluster: &ClusterCalls, text: &str) -> Resul
 }
 
 /// The id of a patient by UUID or label, registered or not.
-pub(crate) async fn resolve_patient_label(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
+pub(crate) async fn resolve_patient_label(cluster: &ClusterCalls, text: &str) -> Result<Id> {
     let public = parse_id(Phrase("patient"), LabelKind::Patient, text)?;
     if text.parse::<Id>().is_ok() { Ok(public) } else { cluster.patient_id(text).await }
 }

@@ -1,6 +1,6 @@
 //! Reads the cluster's members from the leader, and finds the node that a person names.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{GetMembersResponse, NodeStanding, Standing};
@@ -10,14 +10,14 @@ use plantao_text::{Phrase, text};
 pub(crate) const REACHABLE_WITHIN_MS: u64 = 2_000;
 
 /// Returns the leader and its view of the members.
-pub(crate) async fn leader_and_members(cluster: &Cluster) -> Result<(AdminNode, GetMembersResponse), Failure> {
+pub(crate) async fn leader_and_members(cluster: &Cluster) -> Result<(AdminNode, GetMembersResponse)> {
     let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     let members = leader.get_members().await?;
     Ok((leader, members))
 }
 
 /// Finds a node by name, id or name prefix. Among nodes with the same name, the node that was not removed wins.
-pub(crate) fn find_node<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
+pub(crate) fn find_node<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding> {
     let number = text.parse::<u64>().ok();
     if let Some(node) = members.nodes.iter().find(|node| Some(node.node_id) == number) {
         return Ok(node);
@@ -48,7 +48,7 @@ pub(crate) fn is_reachable(members: &GetMembersResponse, node: &NodeStanding) ->
 }
 
 /// Returns the nodes with this name or id whose servers are gone: removed or unreachable.
-pub(crate) async fn find_gone_nodes(session: &Session, text: &str) -> Result<Vec<NodeStanding>, Failure> {
+pub(crate) async fn find_gone_nodes(session: &Session, text: &str) -> Result<Vec<NodeStanding>> {
     let (_, members) = leader_and_members(&session.admin_cluster()?).await?;
     let found = find_node(&members, text)
         .or_else(|failure| members.nodes.iter().find(|node| node.name == text).ok_or(failure))?;
@@ -56,16 +56,10 @@ pub(crate) async fn find_gone_nodes(session: &Session, text: &str) -> Result<Vec
         Ok(_) => node.node_id == found.node_id,
         Err(_) => node.name == found.name,
     };
-    let gone: Vec<NodeStanding> = members
-        .nodes
-        .iter()
-        .filter(is_match)
-        .filter(|node| !(node.member && is_reachable(&members, node)))
-        .cloned()
-        .collect();
+    let is_gone = |node: &&NodeStanding| !(node.member && is_reachable(&members, node));
+    let gone: Vec<NodeStanding> = members.nodes.iter().filter(is_match).filter(is_gone).cloned().collect();
     if gone.is_empty() {
-        let why = text!("cli-node-works", text).to_string();
-        return Err(Failure::BadValue { field: "--machine", why });
+        return Err(Failure::bad_value("--machine", text!("cli-node-works", text)));
     }
     Ok(gone)
 }

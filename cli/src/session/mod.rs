@@ -15,7 +15,7 @@ pub(crate) mod reachability;
 pub(crate) mod web_app_addresses;
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::output::json::shows_forecast;
 use crate::output::{Formatter, Items, Output, Report, Table};
 use crate::session::calls::{ClusterCalls, WriteHeader};
@@ -60,7 +60,7 @@ pub(crate) struct WriteTarget {
 impl WriteHeader {
     /// Returns the id of the object that this request creates: the caller's id, or else an id derived from the request id, so
     /// that a repeated request means the same object.
-    pub(crate) fn new_object_id(&self, what: Phrase, kind: LabelKind, given: Option<&str>) -> Result<Id, Failure> {
+    pub(crate) fn new_object_id(&self, what: Phrase, kind: LabelKind, given: Option<&str>) -> Result<Id> {
         match given {
             Some(text) => ids::parse_id(what, kind, text),
             None => Ok(id_for_label(kind, &format!("request {}", self.request_id))),
@@ -77,18 +77,18 @@ pub(crate) enum ConfirmationSubject {
 
 impl Session {
     /// Opens the public API of the cluster that the flags, the environment and the context select.
-    pub(crate) fn cluster(&self) -> Result<ClusterCalls, Failure> {
+    pub(crate) fn cluster(&self) -> Result<ClusterCalls> {
         let calls = self.cluster_without_provisional()?;
         Ok(if self.global.provisional { calls.accepting_provisional() } else { calls })
     }
 
     /// As [`Self::cluster`], for a command that does not support provisional work and so ignores `--provisional`.
-    pub(crate) fn cluster_without_provisional(&self) -> Result<ClusterCalls, Failure> {
+    pub(crate) fn cluster_without_provisional(&self) -> Result<ClusterCalls> {
         self.open_cluster_calls(&context::resolve_context(&self.global)?)
     }
 
     /// As [`Self::cluster_without_provisional`], with the identity of the admin plane if the context has one for it.
-    pub(crate) fn operator_cluster(&self) -> Result<ClusterCalls, Failure> {
+    pub(crate) fn operator_cluster(&self) -> Result<ClusterCalls> {
         let mut settings = context::resolve_context(&self.global)?;
         if let (Some(cert), Some(key)) = (settings.context.admin_cert.clone(), settings.context.admin_key.clone()) {
             (settings.context.cert, settings.context.key) = (cert, key);
@@ -96,7 +96,7 @@ impl Session {
         self.open_cluster_calls(&settings)
     }
 
-    fn open_cluster_calls(&self, settings: &context::ResolvedContext) -> Result<ClusterCalls, Failure> {
+    fn open_cluster_calls(&self, settings: &context::ResolvedContext) -> Result<ClusterCalls> {
         let cluster = open_cluster(settings, &self.connect_options())?;
         let staleness_ms_max = self.global.staleness_max.map_or(0, |seconds| seconds.saturating_mul(1_000));
         let read = if self.global.stale {
@@ -108,32 +108,24 @@ impl Session {
     }
 
     /// Opens the cluster. `connections` maps the number of endpoints to the number of connections for each endpoint.
-    pub(crate) fn cluster_with_connections(
-        &self,
-        connections: impl FnOnce(usize) -> usize,
-    ) -> Result<Cluster, Failure> {
+    pub(crate) fn cluster_with_connections(&self, connections: impl FnOnce(usize) -> usize) -> Result<Cluster> {
         let settings = context::resolve_context(&self.global)?;
         let connections = connections(settings.context.endpoints.len());
         open_cluster(&settings, &ConnectOptions { connections, ..self.connect_options() })
     }
 
     /// Opens the admin API of every node of the context.
-    pub(crate) fn admin_cluster(&self) -> Result<Cluster, Failure> {
+    pub(crate) fn admin_cluster(&self) -> Result<Cluster> {
         self.admin_cluster_and_label().map(|(cluster, _)| cluster)
     }
 
     /// As [`Self::admin_cluster`], and also returns the context's label.
-    pub(crate) fn admin_cluster_and_label(&self) -> Result<(Cluster, String), Failure> {
+    pub(crate) fn admin_cluster_and_label(&self) -> Result<(Cluster, String)> {
         let settings = context::resolve_context(&self.global)?;
         if settings.context.admin_endpoints.is_empty() {
             return Err(Failure::NoContext { missing: "admin_endpoints" });
         }
-        let label = if settings.context.label.is_empty() {
-            settings.context.cluster.clone()
-        } else {
-            settings.context.label.clone()
-        };
-        Ok((open_cluster(&settings, &self.connect_options())?, label))
+        Ok((open_cluster(&settings, &self.connect_options())?, settings.label()))
     }
 
     pub(crate) fn connect_options(&self) -> ConnectOptions {
@@ -158,20 +150,20 @@ impl Session {
     }
 
     /// Returns the time zone with each unit's own zone added, unless `--zone` sets one zone for all.
-    pub(crate) async fn unit_zones(&self, cluster: &ClusterCalls) -> Result<Zone, Failure> {
+    pub(crate) async fn unit_zones(&self, cluster: &ClusterCalls) -> Result<Zone> {
         Ok(self.zone.with_units(&if self.global.zone.is_none() { cluster.unit_zones().await? } else { Vec::new() }))
     }
 
     /// Builds the header of a write. Without a given request id, the request expires with this command's timeout, so that reading
     /// the object afterwards shows the final outcome. With a given id, the request lives longer, so that it can be repeated.
-    pub(crate) fn write_header(&self, write: &WriteOptions) -> Result<WriteHeader, Failure> {
+    pub(crate) fn write_header(&self, write: &WriteOptions) -> Result<WriteHeader> {
         let now_ms = time::now_ms();
         let timeout = self.timeout();
         let given_deadline = write.not_after.as_deref().map(|text| self.zone.parse(text)).transpose()?;
         let header = match write.request_id {
             None => {
                 let wait_ms = i64::try_from(timeout.as_millis()).unwrap_or(REPEATABLE_REQUEST_TTL_MS);
-                let request_id = Id::random().map_err(|error| Failure::Other { why: error_chain(&error) })?;
+                let request_id = Id::random().map_err(Failure::other)?;
                 WriteHeader { request_id, not_after_ms: given_deadline.unwrap_or(now_ms + wait_ms), timeout: None }
             }
             Some(request_id) => WriteHeader {
@@ -187,12 +179,22 @@ impl Session {
         Ok(header)
     }
 
+    /// As [`Self::write_header`], for a command without [`WriteOptions`].
+    pub(crate) fn new_write_header(&self) -> Result<WriteHeader> {
+        self.write_header(&WriteOptions::default())
+    }
+
     pub(crate) fn formatter(&self) -> Formatter<'_> {
         Formatter { lang: self.out.lang, zone: &self.zone }
     }
 
+    /// Prints the result of a command that has done everything.
+    pub(crate) fn print_result(&self, report: &Report) -> Result<Exit> {
+        self.out.print_report(report).map(|()| Exit::Done)
+    }
+
     /// Prints a list or an object.
-    pub(crate) fn print_list(&self, report: &Report) -> Result<Exit, Failure> {
+    pub(crate) fn print_list(&self, report: &Report) -> Result<Exit> {
         if matches!(&report.items, Items::Many(_, items) if items.is_empty()) && !self.out.format.is_json() {
             self.out.print_note(&text!("cli-nothing-found"));
         }
@@ -204,7 +206,7 @@ impl Session {
     }
 
     /// Prints a document byte by byte.
-    pub(crate) fn print_document(&self, as_of: Option<&AsOf>, document: &[u8]) -> Result<Exit, Failure> {
+    pub(crate) fn print_document(&self, as_of: Option<&AsOf>, document: &[u8]) -> Result<Exit> {
         self.out.write_raw(document)?;
         if as_of.is_some_and(|as_of| as_of.provisional) {
             self.print_hint(&say!(self.out.lang, "outbox-shows-forecast"));
@@ -219,6 +221,21 @@ impl Session {
         }
     }
 
+    /// As [`Self::print_hint`], in the user's language.
+    pub(crate) fn hint(&self, text: Text) {
+        self.print_hint(&self.out.lang.say(text));
+    }
+
+    /// Prints a message on standard error, unless `--quiet` is given.
+    pub(crate) fn note(&self, text: Text) {
+        self.out.print_note(&text);
+    }
+
+    /// Prints a message on standard error, even with `--quiet`.
+    pub(crate) fn warn(&self, text: Text) {
+        self.out.print_stderr(&self.out.lang.say(text));
+    }
+
     /// Says that a request only waits in an outbox.
     pub(crate) fn print_provisional_notice(&self, request_id: Id) -> Exit {
         self.print_hint(&say!(self.out.lang, "outbox-saved-provisionally", request = request_id));
@@ -230,8 +247,8 @@ impl Session {
         &self,
         change: WriteTarget,
         header: &WriteHeader,
-        written: Result<WriteConfirmation, Failure>,
-    ) -> Result<Exit, Failure> {
+        written: Result<WriteConfirmation>,
+    ) -> Result<Exit> {
         self.print_write_outcome_with(Object::default(), change, header, written)
     }
 
@@ -241,8 +258,8 @@ impl Session {
         head: Object,
         change: WriteTarget,
         header: &WriteHeader,
-        written: Result<WriteConfirmation, Failure>,
-    ) -> Result<Exit, Failure> {
+        written: Result<WriteConfirmation>,
+    ) -> Result<Exit> {
         let report = Report { head, ..write_outcome_view(self, change, header, &written) };
         match &written {
             Ok(done) if !is_id_content_conflict(done) => self.out.print_report(&report)?,
@@ -271,19 +288,16 @@ impl Session {
         name: &str,
         change: WriteTarget,
         header: &WriteHeader,
-        written: Result<WriteConfirmation, Failure>,
-    ) -> Result<Exit, Failure> {
+        written: Result<WriteConfirmation>,
+    ) -> Result<Exit> {
         match &written {
             Ok(done) if !self.out.format.is_json() && !is_id_content_conflict(done) => {
                 let lang = self.out.lang;
-                let outcome = if done.changed { Phrase("confirmed") } else { Phrase("already-so") };
-                let outcome = lang.localize(outcome);
+                let outcome = lang.localize(if done.changed { Phrase("confirmed") } else { Phrase("already-so") });
                 let id = change.object.to_string();
                 let fields = vec![(Phrase("outcome"), outcome.into()), (noun, name.into()), (Phrase("id"), id.into())];
-                self.print_list(&Report {
-                    table: Table::from_fields(lang, fields),
-                    ..write_outcome_view(self, change, header, &written)
-                })
+                let table = Table::from_fields(lang, fields);
+                self.print_list(&Report { table, ..write_outcome_view(self, change, header, &written) })
             }
             _ => self.print_write_outcome(change, header, written),
         }
@@ -298,16 +312,16 @@ impl Session {
     }
 
     /// Requires a confirmation: from `--yes`, or from a person at a terminal.
-    pub(crate) fn confirm(&self, yes: bool, question: &Text) -> Result<(), Failure> {
+    pub(crate) fn confirm(&self, yes: bool, question: &Text) -> Result<()> {
         self.confirm_yes_or_no(yes, &self.out.lang.say(question))
     }
 
-    pub(crate) fn confirm_yes_or_no(&self, yes: bool, question: &str) -> Result<(), Failure> {
+    pub(crate) fn confirm_yes_or_no(&self, yes: bool, question: &str) -> Result<()> {
         if yes { Ok(()) } else { self.ask_to_confirm(question) }
     }
 
     /// Fails unless a person at a terminal answers yes.
-    pub(crate) fn ask_to_confirm(&self, question: &str) -> Result<(), Failure> {
+    pub(crate) fn ask_to_confirm(&self, question: &str) -> Result<()> {
         if !self.may_prompt() {
             return Err(Failure::NeedsConfirmation { flag: "--yes".into() });
         }
@@ -321,20 +335,15 @@ impl Session {
         of: ConfirmationSubject,
         name: &str,
         label: &str,
-    ) -> Result<(), Failure> {
+    ) -> Result<()> {
         let typed = match given {
             Some(given) => given.to_owned(),
             None if !self.may_prompt() => {
                 return Err(Failure::NeedsConfirmation { flag: format!("--confirm {}", shell_word(name)) });
             }
             None => {
-                let question = text!(
-                    "cli-type-name",
-                    of = if of == ConfirmationSubject::Node { "node" } else { "cluster" },
-                    name,
-                    label
-                );
-                input::prompt_line(&self.out.lang.say(&question))?
+                let of = if of == ConfirmationSubject::Node { "node" } else { "cluster" };
+                input::prompt_line(&say!(self.out.lang, "cli-type-name", of, name, label))?
             }
         };
         match of {
@@ -345,7 +354,7 @@ impl Session {
     }
 }
 
-fn open_cluster(settings: &context::ResolvedContext, options: &ConnectOptions) -> Result<Cluster, Failure> {
+fn open_cluster(settings: &context::ResolvedContext, options: &ConnectOptions) -> Result<Cluster> {
     Cluster::open_with_operator_tunnels(&settings.context, settings.operator.as_ref(), options).map_err(|error| {
         let why = error_chain(&error);
         let distrust = match &error {
@@ -376,7 +385,7 @@ fn write_outcome_view(
     session: &Session,
     change: WriteTarget,
     header: &WriteHeader,
-    written: &Result<WriteConfirmation, Failure>,
+    written: &Result<WriteConfirmation>,
 ) -> Report {
     let lang = session.out.lang;
     let mut fields = Vec::new();
@@ -425,12 +434,7 @@ fn write_outcome_view(
         not_after: Option<String> = time::rfc3339(header.not_after_ms),
         ..result,
     };
-    Report {
-        kind: "write",
-        head: Object::default(),
-        items: Items::One("write", value),
-        table: Table::from_fields(lang, fields),
-    }
+    Report::one("write", "write", value, Table::from_fields(lang, fields))
 }
 
 #[cfg(test)]

@@ -123,16 +123,8 @@ fn shows_names(session: &Session) -> bool {
 /// Whether the role in the caller's certificate may read patients. The cluster enforces this; the check here only keeps pointless
 /// requests out of the audit trail.
 fn may_read_patients(session: &Session) -> bool {
-    matches!(
-        own_role(session),
-        Some(
-            ClientRole::Reception
-                | ClientRole::Clinician
-                | ClientRole::Manager
-                | ClientRole::Dpo
-                | ClientRole::Integration
-        )
-    )
+    use ClientRole::{Clinician, Dpo, Integration, Manager, Reception};
+    matches!(own_role(session), Some(Reception | Clinician | Manager | Dpo | Integration))
 }
 
 /// The role in the caller's certificate.

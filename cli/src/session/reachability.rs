@@ -6,15 +6,14 @@
 //! ```
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::output::failure_message::{FailureMessage, RefusalSubject};
 use crate::session::Session;
+use crate::session::calls::without_read_retries;
 use crate::session::high_latency::high_latency_peers;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Error};
-use plantao_messages::say;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1::GetConditionRequest;
 use plantao_text::{Phrase, code, text};
@@ -49,7 +48,7 @@ pub(crate) enum SlowNodePolicy {
     HighLatency,
 }
 
-enum NodeProbeResult {
+enum Probe {
     IsLeader,
     Healthy,
     NoLeader,
@@ -62,8 +61,8 @@ enum NodeProbeResult {
 pub(crate) async fn run_with_diagnosis(
     needs: RequiredPorts,
     session: &Session,
-    command: impl Future<Output = Result<Exit, Failure>>,
-) -> Result<Exit, Failure> {
+    command: impl Future<Output = Result<Exit>>,
+) -> Result<Exit> {
     let began = Instant::now();
     let mut command = Box::pin(command);
     if needs != RequiredPorts::Unknown {
@@ -87,22 +86,20 @@ pub(crate) async fn run_with_diagnosis(
 
 /// Records the slow nodes in `session`, and waits for a leader if the command needs one.
 /// Fails if no node works and one refuses the caller, which waiting cannot cure.
-async fn probe_before_command(needs: RequiredPorts, session: &Session) -> Result<(), Failure> {
+async fn probe_before_command(needs: RequiredPorts, session: &Session) -> Result<()> {
     let probes = probe_nodes(needs, session).await;
-    let has_leader = probes.iter().any(|(_, result)| matches!(result, NodeProbeResult::IsLeader));
-    let answering = probes.iter().find(|(_, result)| {
-        matches!(result, NodeProbeResult::IsLeader | NodeProbeResult::Healthy | NodeProbeResult::NoLeader)
-    });
+    let has_leader = probes.iter().any(|(_, result)| matches!(result, Probe::IsLeader));
+    let answering =
+        probes.iter().find(|(_, result)| matches!(result, Probe::IsLeader | Probe::Healthy | Probe::NoLeader));
     if let Some((answering_address, _)) = answering {
-        let hung = probes.iter().filter(|(_, result)| matches!(result, NodeProbeResult::Hung));
+        let hung = probes.iter().filter(|(_, result)| matches!(result, Probe::Hung));
         let hung =
             Vec::from_iter(hung.map(|(address, _)| (address.clone(), std::time::Instant::now() + SKIP_HUNG_NODE_FOR)));
         let is_high_latency = !hung.is_empty()
             && needs != RequiredPorts::PublicPort
             && reports_high_latency_link(session, answering_address).await;
-        session
-            .slow_nodes
-            .get_or_init(|| if is_high_latency { SlowNodePolicy::HighLatency } else { SlowNodePolicy::Hung(hung) });
+        let policy = if is_high_latency { SlowNodePolicy::HighLatency } else { SlowNodePolicy::Hung(hung) };
+        session.slow_nodes.get_or_init(|| policy);
     } else if let Some(refusal) =
         failure_from_probes(probes).filter(|failure| !matches!(failure, Failure::Connect { .. }))
     {
@@ -120,7 +117,7 @@ async fn print_cause_of_delay(needs: RequiredPorts, session: &Session) {
     if matches!(failure, Failure::Connect { .. }) || call_needs_leader(needs, session) {
         let lang = session.out.lang;
         let FailureMessage { what, now, .. } = FailureMessage::new(&failure, lang, &RefusalSubject::default());
-        session.out.print_translated_note(&say!(lang, "cli-still-trying", code = failure.code(), what, advice = now));
+        session.note(text!("cli-still-trying", code = failure.code(), what, advice = now));
     }
 }
 
@@ -147,44 +144,38 @@ async fn reports_high_latency_link(session: &Session, address: &str) -> bool {
 }
 
 /// Returns the failure that best explains the probe results, or `None` if some node works.
-fn failure_from_probes(probes: Vec<(String, NodeProbeResult)>) -> Option<Failure> {
-    let rank = |(_, result): &(String, NodeProbeResult)| match result {
-        NodeProbeResult::IsLeader | NodeProbeResult::Healthy => 0,
-        NodeProbeResult::NoLeader => 1,
-        NodeProbeResult::Refused(_) => 2,
-        NodeProbeResult::Down(_) | NodeProbeResult::Hung => 3,
+fn failure_from_probes(probes: Vec<(String, Probe)>) -> Option<Failure> {
+    let rank = |(_, result): &(String, Probe)| match result {
+        Probe::IsLeader | Probe::Healthy => 0,
+        Probe::NoLeader => 1,
+        Probe::Refused(_) => 2,
+        Probe::Down(_) | Probe::Hung => 3,
     };
     match probes.into_iter().min_by_key(rank)? {
-        (_, NodeProbeResult::IsLeader | NodeProbeResult::Healthy) => None,
-        (_, NodeProbeResult::NoLeader) => Some(Failure::NoLeader),
-        (_, NodeProbeResult::Refused(failure)) => Some(failure),
-        (address, NodeProbeResult::Down(why)) => Some(Failure::Connect { why: format!("{address}: {why}") }),
-        (address, NodeProbeResult::Hung) => {
-            Some(Failure::Connect { why: text!("cli-no-answer-in-time", address).to_string() })
-        }
+        (_, Probe::IsLeader | Probe::Healthy) => None,
+        (_, Probe::NoLeader) => Some(Failure::NoLeader),
+        (_, Probe::Refused(failure)) => Some(failure),
+        (address, Probe::Down(why)) => Some(Failure::Connect { why: format!("{address}: {why}") }),
+        (address, Probe::Hung) => Some(Failure::Connect { why: text!("cli-no-answer-in-time", address).to_string() }),
     }
 }
 
 /// Probes all nodes concurrently. Returns nothing if the context is unusable, which the command itself reports.
-async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, NodeProbeResult)> {
+async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, Probe)> {
     let Ok(cluster) = session.cluster_with_connections(|_| 1) else { return Vec::new() };
     let cluster = if session.global.provisional { cluster.accepting_provisional() } else { cluster };
-    // One attempt for each address.
-    let cluster = &cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
+    let cluster = &without_read_retries(&cluster);
     let addresses = match needs {
         RequiredPorts::PublicPort => cluster.addresses(),
         _ => cluster.admin_nodes().iter().map(|node| node.address()).collect(),
     };
-    let mut probes: Vec<_> = addresses.iter().map(|address| ((*address).to_owned(), NodeProbeResult::Hung)).collect();
-    let requests = addresses
-        .iter()
-        .enumerate()
-        .map(|(index, address)| async move { (index, probe_address(cluster, needs, index, address).await) });
-    let mut requests = requests.collect::<FuturesUnordered<_>>();
+    let mut probes: Vec<_> = addresses.iter().map(|address| ((*address).to_owned(), Probe::Hung)).collect();
+    let probe = |(index, address)| async move { (index, probe_address(cluster, needs, index, address).await) };
+    let mut requests: FuturesUnordered<_> = addresses.iter().copied().enumerate().map(probe).collect();
     let began = Instant::now();
     let (mut until, mut answers) = (None, 0);
     while let Ok(Some((index, result))) = timeout_at(until.unwrap_or(began + PROBE_TIME_MAX), requests.next()).await {
-        if !matches!(result, NodeProbeResult::Down(_)) {
+        if !matches!(result, Probe::Down(_)) {
             answers += 1;
             let is_minority = needs == RequiredPorts::AdminPorts && 2 * answers <= addresses.len();
             let timeout = hang_threshold(cluster, session.timeout(), began.elapsed());
@@ -192,7 +183,7 @@ async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, No
             until = Some(end.min(until.unwrap_or(end)));
         }
         // Requests go to the first address until it fails, so the other addresses do not matter.
-        if (needs, index) == (RequiredPorts::PublicPort, 0) && matches!(result, NodeProbeResult::Healthy) {
+        if (needs, index) == (RequiredPorts::PublicPort, 0) && matches!(result, Probe::Healthy) {
             return vec![(String::new(), result)];
         }
         let (_, stored_result) = &mut probes[index];
@@ -214,28 +205,28 @@ pub(crate) fn hang_threshold(cluster: &Cluster, timeout: Duration, quickest: Dur
     if cluster.may_use_tunnels() { direct * 3 } else { direct }
 }
 
-async fn probe_address(cluster: &Cluster, needs: RequiredPorts, index: usize, address: &str) -> NodeProbeResult {
-    let classify = |has_leader| if has_leader { NodeProbeResult::Healthy } else { NodeProbeResult::NoLeader };
+async fn probe_address(cluster: &Cluster, needs: RequiredPorts, index: usize, address: &str) -> Probe {
+    let classify = |has_leader| if has_leader { Probe::Healthy } else { Probe::NoLeader };
     let answer = match cluster.with_only_endpoint(address).filter(|_| needs == RequiredPorts::PublicPort) {
         Some(node) => node.get_condition(GetConditionRequest::default()).await.map(|condition| {
             let has_forecast = condition.outbox.is_some_and(|outbox| outbox.signs_in);
             classify(condition.confirmed || (has_forecast && cluster.accepts_provisional()))
         }),
         None => cluster.admin_nodes()[index].get_health().await.map(|health| {
-            if health.role() == NodeRole::Leader { NodeProbeResult::IsLeader } else { classify(health.leader_id != 0) }
+            if health.role() == NodeRole::Leader { Probe::IsLeader } else { classify(health.leader_id != 0) }
         }),
     };
     match answer {
         Ok(result) => result,
-        Err(error @ Error::Denied(_)) => NodeProbeResult::Refused(error.into()),
+        Err(error @ Error::Denied(_)) => Probe::Refused(error.into()),
         Err(error) if error.code() == Some(code::NOT_ADMITTED) => {
-            NodeProbeResult::Refused(Failure::LeaseNotActive { help: error.advice() })
+            Probe::Refused(Failure::LeaseNotActive { help: error.advice() })
         }
         // The node is starting.
-        Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => NodeProbeResult::Healthy,
+        Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => Probe::Healthy,
         Err(error) => match cluster.diagnose_certificates_at(address).await {
-            Some(distrust) => NodeProbeResult::Refused(Failure::Distrusted { distrust, why: address.to_owned() }),
-            None => NodeProbeResult::Down(error_chain(&error)),
+            Some(distrust) => Probe::Refused(Failure::Distrusted { distrust, why: address.to_owned() }),
+            None => Probe::Down(error_chain(&error)),
         },
     }
 }

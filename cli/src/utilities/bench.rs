@@ -2,11 +2,12 @@
 //! benchmark writes patients that stay forever, so it runs only if every node reports that the cluster is a trial.
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
-use crate::output::{Cell, Items, Report, Table, Tone};
+use crate::failure::{Failure, Result};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
+use itertools::Itertools;
 use plantao_json::Object;
 use plantao_messages::{Lang, format_decimal};
 use plantao_proto::admin::v1::{DiagnoseResponse, GetStatusResponse};
@@ -64,7 +65,7 @@ pub(crate) struct BenchArgs {
     bytes: u32,
 }
 
-pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit> {
     check_cluster_is_trial(session).await?;
     let size = |number: u32| usize::try_from(number).unwrap_or(usize::MAX);
     let options = BenchOptions {
@@ -80,8 +81,7 @@ pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Fail
     let style = ProgressStyle::with_template("{spinner} {elapsed}");
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()));
     bar.enable_steady_tick(SPINNER_INTERVAL);
-    let report =
-        bench::run_benchmark(&cluster, &options).await.map_err(|error| Failure::Other { why: error_chain(&error) });
+    let report = bench::run_benchmark(&cluster, &options).await.map_err(Failure::other);
     bar.finish_and_clear();
     let report = report?;
     session.out.print_report(&bench_report(session.out.lang, &report))?;
@@ -89,22 +89,15 @@ pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Fail
 }
 
 /// Asks every node, because a single node may have been configured as a trial by mistake.
-async fn check_cluster_is_trial(session: &Session) -> Result<(), Failure> {
+async fn check_cluster_is_trial(session: &Session) -> Result<()> {
     let cluster = session.admin_cluster()?;
     let mut requests = JoinSet::new();
     for node in cluster.admin_nodes() {
         let node = node.clone();
         requests.spawn(async move { tokio::try_join!(node.get_status(), node.diagnose()) });
     }
-    let mut diagnoses = Vec::new();
-    let mut failure = None;
-    for answer in requests.join_all().await {
-        match answer {
-            Ok(answer) => diagnoses.push(answer),
-            Err(error) => failure = Some(error),
-        }
-    }
-    if let (true, Some(error)) = (diagnoses.is_empty(), failure) {
+    let (diagnoses, mut errors): (Vec<_>, Vec<_>) = requests.join_all().await.into_iter().partition_result();
+    if let Some(error) = errors.pop().filter(|_| diagnoses.is_empty()) {
         return Err(error.into());
     }
     let others = non_trial_members(&diagnoses);
@@ -133,7 +126,6 @@ fn non_trial_members(diagnoses: &[(GetStatusResponse, DiagnoseResponse)]) -> Vec
 fn bench_report(lang: Lang, report: &BenchReport) -> Report {
     let number = |value: f64, digits| Cell::from(format_decimal(lang, value, digits));
     let ms = |time: f64| Cell::from(format!("{} ms", format_decimal(lang, time, 2)));
-    let bad = |number: u64| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { Tone::Warn } };
     let mut fields = vec![
         (Phrase("operations"), report.ops.to_string().into()),
         (Phrase("ops-per-second"), format!("{:.0}", report.ops_per_second).into()),
@@ -142,21 +134,14 @@ fn bench_report(lang: Lang, report: &BenchReport) -> Report {
         (Phrase("p999"), ms(report.p999)),
         (Phrase("max"), ms(report.max)),
         (Phrase("seconds"), number(report.seconds, 1)),
-        (Phrase("errors"), bad(report.errors)),
-        (Phrase("unknown-outcomes"), bad(report.unknown)),
+        (Phrase("errors"), Cell::count(report.errors, Tone::Warn)),
+        (Phrase("unknown-outcomes"), Cell::count(report.unknown, Tone::Warn)),
     ];
     if let Some(rate) = report.mb_per_second {
         fields.insert(2, (Phrase("megabytes-per-second"), number(rate, 1)));
     }
-    if let Some(error) = &report.first_error {
-        fields.push((Phrase("reason"), error.clone().into()));
-    }
-    Report {
-        kind: "bench",
-        head: Object::default(),
-        items: Items::One("bench", Object::new(report)),
-        table: Table::from_fields(lang, fields),
-    }
+    fields.extend(report.first_error.iter().map(|error| (Phrase("reason"), error.into())));
+    Report::one("bench", "bench", Object::new(report), Table::from_fields(lang, fields))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! `plantao completion bash|zsh|fish`.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::help;
 use crate::session::Session;
 use clap::Args;
@@ -22,7 +22,7 @@ pub(crate) struct CompletionArgs {
 }
 
 /// Prints the completion script for the chosen shell.
-pub(crate) fn run(args: &CompletionArgs, root: clap::Command, session: &Session) -> Result<Exit, Failure> {
+pub(crate) fn run(args: &CompletionArgs, root: clap::Command, session: &Session) -> Result<Exit> {
     let mut command = help::completion_tree(root, session.out.lang);
     let shell = match args.shell {
         Shell::Bash => clap_complete::Shell::Bash,

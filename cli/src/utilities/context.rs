@@ -3,9 +3,9 @@
 use crate::certificates::ca::CaArgs;
 use crate::certificates::operator_certificate::{check_key_is_in_key_store, choose_certificate_name};
 use crate::exit::Exit;
-use crate::failure::Failure;
 use crate::failure::error_chain;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Cell, Report, Table};
 use crate::session::Session;
 use crate::session::context::{contexts_file_failure, contexts_path, follow_moved_relay, sync_context_with_members};
 use crate::session::options::GlobalOptions;
@@ -81,17 +81,16 @@ pub(crate) struct AddArgs {
     replace: bool,
 }
 
-pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Exit> {
     let path = contexts_path(&session.global)?;
-    let mut contexts = ContextsFile::load_or_empty(&path).map_err(|error| contexts_file_failure(&error))?;
+    let mut contexts = ContextsFile::load_or_empty(&path).map_err(contexts_file_failure)?;
     let unknown = |name: &str| Failure::UnknownContext { name: name.to_owned() };
     let message = match command {
         ContextCommand::Setup(args) => return set_up_context(args, &path, session).await,
         ContextCommand::List => return session.print_list(&list_view(&contexts)),
         ContextCommand::Show { name } => {
             let name = name.or_else(|| session.global.context.clone());
-            let (name, context) =
-                contexts.get(name.as_deref(), &path).map_err(|error| contexts_file_failure(&error))?;
+            let (name, context) = contexts.get(name.as_deref(), &path).map_err(contexts_file_failure)?;
             return session.print_list(&context_view(session.out.lang, &name, &context));
         }
         ContextCommand::Use { name } => {
@@ -103,8 +102,7 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
         }
         ContextCommand::Add(args) => {
             if contexts.contexts.contains_key(&args.name) && !args.replace {
-                let why = Phrase("cli-context-of-name-exists").to_string();
-                return Err(Failure::BadValue { field: "NAME", why });
+                return Err(Failure::bad_value("NAME", Phrase("cli-context-of-name-exists")));
             }
             let name = args.name.clone();
             let context = context_from_flags(args, &session.global)?;
@@ -119,15 +117,14 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
             text!("cli-context-removed", name)
         }
     };
-    contexts.save(&path).map_err(|error| contexts_file_failure(&error))?;
+    contexts.save(&path).map_err(contexts_file_failure)?;
     session.out.print_note(&message);
     // A program gets the resulting list. A person has already seen a message about the change.
     if session.out.format.is_json() { session.print_list(&list_view(&contexts)) } else { Ok(Exit::Done) }
 }
 
-async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
+async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit> {
     let ca = args.ca.open_for_signing(session)?;
-    let lang = session.out.lang;
     let node = NodePorts { host: args.host.to_string(), first: args.port };
     let state = || {
         let saved = ContextsFile::load(contexts).ok()?;
@@ -149,8 +146,8 @@ async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> 
             }
         })?;
     }
-    session.out.print_translated_note(&say!(lang, "install-access-ready", cluster = ca.cluster()));
-    let saved = ContextsFile::load(contexts).map_err(|error| contexts_file_failure(&error))?;
+    session.note(text!("install-access-ready", cluster = ca.cluster()));
+    let saved = ContextsFile::load(contexts).map_err(contexts_file_failure)?;
     let changed = state() != earlier;
     if session.out.format.is_json() {
         session.report_change(list_view(&saved), changed)?;
@@ -173,7 +170,7 @@ async fn wait_for_endpoint(
     cluster: &Slug,
     contexts: &Path,
     session: &Session,
-) -> Result<EndpointKind, Failure> {
+) -> Result<EndpointKind> {
     let lang = session.out.lang;
     let until = Instant::now() + session.timeout();
     let mut last_message = String::new();
@@ -205,23 +202,22 @@ async fn grant_operator_access(
     access: &OperatorAccess<'_>,
     ca: &CertificateAuthority,
     session: &Session,
-) -> Result<(), Failure> {
-    let lang = session.out.lang;
+) -> Result<()> {
     match access.grant_access(ca).await {
         Ok(_) => {}
         Err(AccessError::NotAdmitted(error)) => {
             // Without a majority the node still answers, and the operator needs this access most.
             session.admin_cluster()?.certificates().await.map_err(|_| error)?;
-            session.out.print_translated_note(&say!(lang, "install-access-for-a-month"));
+            session.note(text!("install-access-for-a-month"));
         }
         Err(error) => return Err(Failure::CaError { why: error_chain(&error) }),
     }
     sync_context_with_members(&session.global).await;
-    session.out.print_translated_note(&say!(lang, "install-access-named", name = access.name));
+    session.note(text!("install-access-named", name = access.name));
     Ok(())
 }
 
-fn context_from_flags(args: AddArgs, global: &GlobalOptions) -> Result<Context, Failure> {
+fn context_from_flags(args: AddArgs, global: &GlobalOptions) -> Result<Context> {
     let missing = |missing| Failure::NoContext { missing };
     // Paths in the contexts file are relative to that file, but command-line paths are relative to the working directory.
     let absolute = |path: PathBuf| std::path::absolute(&path).unwrap_or(path);
@@ -259,33 +255,16 @@ fn to_json(name: &str, context: &Context) -> Object {
 
 fn list_view(contexts: &ContextsFile) -> Report {
     let current = |name: &String| contexts.current.as_ref() == Some(name);
-    let rows = contexts.contexts.iter().map(|(name, context)| {
-        vec![
-            if current(name) { format!("● {name}") } else { format!("  {name}") }.into(),
-            context.label.as_str().into(),
-            context.cluster.as_str().into(),
-            context.endpoints.join(", ").into(),
-            context.admin_endpoints.join(", ").into(),
-        ]
-    });
-    Report {
-        kind: "context_list",
-        head: object! { current: Option<String> = contexts.current.clone() },
-        items: Items::Many(
-            "contexts",
-            contexts.contexts.iter().map(|(name, context)| to_json(name, context)).collect(),
-        ),
-        table: Table::new(
-            vec![
-                Column::left(Phrase("context")),
-                Column::left(Phrase("label")),
-                Column::left(Phrase("cluster")),
-                Column::left(Phrase("endpoints")),
-                Column::left(Phrase("admin-endpoints")).only_if_wide(),
-            ],
-            rows.collect(),
-        ),
-    }
+    let all = Vec::from_iter(&contexts.contexts);
+    let table = Table::of(&all)
+        .left(Phrase("context"), |(name, _)| if current(name) { format!("● {name}") } else { format!("  {name}") })
+        .left(Phrase("label"), |(_, context)| &context.label)
+        .left(Phrase("cluster"), |(_, context)| &context.cluster)
+        .left(Phrase("endpoints"), |(_, context)| context.endpoints.join(", "))
+        .wide(Phrase("admin-endpoints"), |(_, context)| context.admin_endpoints.join(", "));
+    let head = object! { current: Option<String> = contexts.current.clone() };
+    Report::many("context_list", "contexts", all.iter().map(|(name, context)| to_json(name, context)), table)
+        .with_head(head)
 }
 
 fn context_view(lang: Lang, name: &str, context: &Context) -> Report {
@@ -303,10 +282,5 @@ fn context_view(lang: Lang, name: &str, context: &Context) -> Report {
         fields.push((Phrase("admin-certificate"), cert.display().to_string().into()));
         fields.push((Phrase("admin-key"), key.display().to_string().into()));
     }
-    Report {
-        kind: "context",
-        head: Object::default(),
-        items: Items::One("context", to_json(name, context)),
-        table: Table::from_fields(lang, fields),
-    }
+    Report::one("context", "context", to_json(name, context), Table::from_fields(lang, fields))
 }

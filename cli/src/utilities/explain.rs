@@ -2,11 +2,11 @@
 //! page of an alert.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Format, Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Format, Report, Table};
 use crate::session::Session;
 use clap::Args;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::alerts::AlertPage;
 use plantao_messages::codes::Code;
 use plantao_messages::{Lang, alerts, codes};
@@ -18,11 +18,10 @@ pub(crate) struct ExplainArgs {
     code: String,
 }
 
-pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit> {
     let lang = session.out.lang;
     if let Some(code) = parse_code(&args.code) {
-        session.out.print_report(&code_report(lang, code))?;
-        return Ok(Exit::Done);
+        return session.print_result(&code_report(lang, code));
     }
     let alert = alerts::find_alert(&args.code).ok_or_else(|| Failure::UnknownCode { text: args.code.clone() })?;
     match session.out.format {
@@ -35,10 +34,8 @@ pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit, Failure
 fn parse_code(text: &str) -> Option<Code> {
     let upper = text.to_ascii_uppercase();
     let digits = upper.strip_prefix("PLT-").unwrap_or(&upper);
-    let number = (digits.len() == 4 && digits.bytes().all(|byte| byte.is_ascii_digit()))
-        .then(|| digits.parse().ok())
-        .flatten()?;
-    codes::find_code(number)
+    let is_number = digits.len() == 4 && digits.bytes().all(|byte| byte.is_ascii_digit());
+    codes::find_code(digits.parse().ok().filter(|_| is_number)?)
 }
 
 fn code_report(lang: Lang, code: Code) -> Report {
@@ -48,50 +45,35 @@ fn code_report(lang: Lang, code: Code) -> Report {
     let fields = [(Phrase("code"), name.as_str().into()), (Phrase("what"), code.description(lang).into())];
     let exits = exit.map(|exit| (Phrase("exit"), format!("{} ({})", exit.code(), exit.meaning(lang)).into()));
     // The Portuguese texts have no extended explanation.
-    let footer = code.details().filter(|_| lang == Lang::En).map(str::to_owned).into_iter().collect();
+    let footer = code.details().filter(|_| lang == Lang::En).map(str::to_owned);
     let rest = std::iter::once((Phrase("fix"), code.remedy(lang).into())).chain(exits);
-    Report {
-        kind: "explanation",
-        head: Object::default(),
-        items: Items::One(
-            "explanation",
-            object! {
-                code: &str = &name,
-                what: &str = code.description(Lang::En),
-                cause: Option<&str> = code.cause(Lang::En),
-                help: &str = code.remedy(Lang::En),
-                exit_code: Option<u8> = exit.map(Exit::code),
-            },
-        ),
-        table: Table { footer, ..Table::from_fields(lang, fields.into_iter().chain(why).chain(rest).collect()) },
-    }
+    let item = object! {
+        code: &str = &name,
+        what: &str = code.description(Lang::En),
+        cause: Option<&str> = code.cause(Lang::En),
+        help: &str = code.remedy(Lang::En),
+        exit_code: Option<u8> = exit.map(Exit::code),
+    };
+    let table = Table::from_fields(lang, fields.into_iter().chain(why).chain(rest).collect()).with_footer(footer);
+    Report::one("explanation", "explanation", item, table)
 }
 
 fn alert_report(lang: Lang, alert: &AlertPage) -> Report {
-    Report {
-        kind: "alert",
-        head: Object::default(),
-        items: Items::One(
-            "alert",
-            object! {
-                name: &str = alert.name,
-                severity: &str = if alert.is_critical() { "critical" } else { "warning" },
-                meaning: String = alert.meaning(Lang::En),
-                first_look: Vec<&str> = alert.commands_to_run_first(),
-                remedy: String = alert.remedy(Lang::En),
-                when_to_call: String = alert.when_to_call(Lang::En),
-            },
-        ),
-        table: Table::from_fields(
-            lang,
-            vec![
-                (Phrase("code"), alert.name.into()),
-                (Phrase("what"), alert.meaning(lang).into()),
-                (Phrase("fix"), alert.remedy(lang).into()),
-                (Phrase("call"), alert.when_to_call(lang).into()),
-            ],
-        ),
-    }
+    let item = object! {
+        name: &str = alert.name,
+        severity: &str = if alert.is_critical() { "critical" } else { "warning" },
+        meaning: String = alert.meaning(Lang::En),
+        first_look: Vec<&str> = alert.commands_to_run_first(),
+        remedy: String = alert.remedy(Lang::En),
+        when_to_call: String = alert.when_to_call(Lang::En),
+    };
+    let fields = vec![
+        (Phrase("code"), alert.name.into()),
+        (Phrase("what"), alert.meaning(lang).into()),
+        (Phrase("fix"), alert.remedy(lang).into()),
+        (Phrase("call"), alert.when_to_call(lang).into()),
+    ];
+    Report::one("alert", "alert", item, Table::from_fields(lang, fields))
 }
 
 #[cfg(test)]

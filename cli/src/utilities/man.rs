@@ -2,7 +2,7 @@
 //! `--lang`.
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result};
 use crate::help;
 use crate::output::pages::{self, RunbookPage};
 use crate::session::Session;
@@ -20,10 +20,9 @@ pub(crate) struct ManArgs {
     force: bool,
 }
 
-pub(crate) fn run(args: &ManArgs, root: Command, session: &Session) -> Result<Exit, Failure> {
-    let pages = man_pages(root, session.out.lang).map_err(|error| Failure::Other { why: error_chain(&error) })?;
-    session.out.print_report(&pages::write_pages("man", &args.out, &pages, args.force)?)?;
-    Ok(Exit::Done)
+pub(crate) fn run(args: &ManArgs, root: Command, session: &Session) -> Result<Exit> {
+    let pages = man_pages(root, session.out.lang).map_err(Failure::other)?;
+    session.print_result(&pages::write_pages("man", &args.out, &pages, args.force)?)
 }
 
 /// Returns the man pages of all commands, the root command's first.
@@ -33,9 +32,7 @@ fn man_pages(root: Command, lang: Lang) -> io::Result<Vec<RunbookPage>> {
     let mut waiting = vec![&root];
     while let Some(command) = waiting.pop() {
         pages.push(man_page(command, lang)?);
-        let mut below: Vec<_> = command.get_subcommands().collect();
-        below.reverse();
-        waiting.extend(below);
+        waiting.extend(Vec::from_iter(command.get_subcommands()).into_iter().rev());
     }
     Ok(pages)
 }
@@ -124,7 +121,7 @@ mod tests {
                 let examples =
                     examples::all_examples().find(|examples| examples.path.replace(' ', "-") == path).unwrap();
                 let plain = page.text.replace('\\', "");
-                for line in examples.lines {
+                for line in examples.lines() {
                     assert!(plain.contains(line.trim()), "{}: {line}", page.file);
                 }
                 let titles = page.text.lines().filter(|line| line.starts_with(".TH ")).count();

@@ -10,17 +10,17 @@ use super::job::BackupJob;
 use super::mount::MountMode;
 use super::{job, mount, record};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::AdminNode;
 use plantao_messages::say;
-use plantao_net::archive;
-use plantao_net::archive::{ArchiveLocation, OtherTimelinePolicy, RecheckDepth, SeriesListing};
+use plantao_net::archive::{ArchiveLocation, Error, OtherTimelinePolicy, RecheckDepth, SeriesListing};
 use plantao_net::system::process::program;
 use plantao_net::system::volume::BlockDevice;
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyEvent, DiskState, GetArchiveResponse};
 use plantao_proto::public::v1::BackupProgress;
+use plantao_text::text;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -76,7 +76,7 @@ struct BackupService<'a> {
     progress: watch::Sender<BackupProgress>,
 }
 
-pub(super) async fn run(mut args: AutoBackupArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(mut args: AutoBackupArgs, session: &Session) -> Result<Exit> {
     args.mount_point = std::fs::create_dir_all(&args.mount_point)
         .and_then(|()| args.mount_point.canonicalize())
         .map_err(|source| Failure::Other { why: format!("{}: {source}", args.mount_point.display()) })?;
@@ -85,7 +85,7 @@ pub(super) async fn run(mut args: AutoBackupArgs, session: &Session) -> Result<E
     let progress = watch::Sender::default();
     // A separate task, because probing a slow disk blocks.
     tokio::spawn(publish_disk_state(node.clone(), state, progress.subscribe()));
-    session.out.print_translated_note(&say!(session.out.lang, "backup-waiting"));
+    session.note(text!("backup-waiting"));
     BackupService { args: &args, session, node, disk_state, progress }.watch_devices().await
 }
 
@@ -106,7 +106,7 @@ async fn publish_disk_state(
 }
 
 impl BackupService<'_> {
-    async fn watch_devices(&self) -> Result<Exit, Failure> {
+    async fn watch_devices(&self) -> Result<Exit> {
         let (mut disks, mut polled_at): (Vec<PluggedDisk>, Option<Instant>) = (Vec::new(), None);
         loop {
             if self.scan_devices(&mut disks) {
@@ -158,24 +158,24 @@ impl BackupService<'_> {
     }
 
     /// Backs up to each new disk, and reports to the cluster which disks are plugged in.
-    async fn back_up_new_disks(&self, disks: &mut [PluggedDisk]) -> Result<(), Failure> {
+    async fn back_up_new_disks(&self, disks: &mut [PluggedDisk]) -> Result<()> {
         for disk in disks.iter_mut().filter(|disk| disk.file_system.is_some() && disk.outcome.is_none()) {
-            let cluster_archive = self.node.get_archive(v1::GetArchiveRequest {}).await?;
+            let archive = self.node.get_archive(v1::GetArchiveRequest {}).await?;
             // A node that has just started cannot say yet which archive is its own.
-            if cluster_archive.state() == v1::ArchiveState::Starting && cluster_archive.network_key.is_empty() {
+            if archive.state() == v1::ArchiveState::Starting && archive.network_key.is_empty() {
                 return Err(Failure::NoArchive);
             }
-            disk.outcome = Some(self.back_up_if_known(disk, &cluster_archive).await);
+            disk.outcome = Some(self.back_up_if_known(disk, &archive).await);
         }
         self.publish_state(disks.iter().map(PluggedDisk::state).max().unwrap_or_default());
-        let cluster_archive = self.node.get_archive(v1::GetArchiveRequest {}).await?;
-        for copy in cluster_archive.copies.iter().filter(|copy| copy.automatic) {
+        let archive = self.node.get_archive(v1::GetArchiveRequest {}).await?;
+        for copy in archive.copies.iter().filter(|copy| copy.automatic) {
             let is_plugged_in = disks.iter().any(|disk| disk.may_hold_copy(copy));
-            if is_plugged_in == (copy.plugged_node_id == cluster_archive.node_id) {
+            if is_plugged_in == (copy.plugged_node_id == archive.node_id) {
                 continue;
             }
             // Fails at once: during a wait for a leader, the web app would keep showing a disk that was unplugged.
-            if !cluster_archive.has_leader {
+            if !archive.has_leader {
                 return Err(Failure::NoLeader);
             }
             let event = if is_plugged_in { CopyEvent::PluggedIn } else { CopyEvent::Unplugged };
@@ -186,11 +186,10 @@ impl BackupService<'_> {
         Ok(())
     }
 
-    async fn back_up_if_known(&self, disk: &mut PluggedDisk, cluster_archive: &GetArchiveResponse) -> DiskState {
+    async fn back_up_if_known(&self, disk: &mut PluggedDisk, archive: &GetArchiveResponse) -> DiskState {
         let out = &self.session.out;
         let device = disk.device.dev_path().display().to_string();
-        let known_copies: Vec<&ArchiveCopy> =
-            cluster_archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)).collect();
+        let known_copies: Vec<&ArchiveCopy> = archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)).collect();
         disk.is_known = !known_copies.is_empty();
         let (state, line) = if known_copies.is_empty() {
             return DiskState::Unspecified;
@@ -202,8 +201,7 @@ impl BackupService<'_> {
         } else {
             self.publish_state(DiskState::Copying);
             out.print_translated_note(&say!(out.lang, "backup-copying", device));
-            match self.mount_and_back_up(disk, cluster_archive).await.inspect_err(|failure| out.print_failure(failure))
-            {
+            match self.mount_and_back_up(disk, archive).await.inspect_err(|failure| out.print_failure(failure)) {
                 Ok(DiskState::Done) => (DiskState::Done, say!(out.lang, "backup-done", device)),
                 Ok(DiskState::Unconfirmed) => (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device)),
                 Ok(_) | Err(_) => (DiskState::Failed, say!(out.lang, "backup-failed", device)),
@@ -213,24 +211,20 @@ impl BackupService<'_> {
         state
     }
 
-    async fn mount_and_back_up(
-        &self,
-        disk: &mut PluggedDisk,
-        cluster_archive: &GetArchiveResponse,
-    ) -> Result<DiskState, Failure> {
+    async fn mount_and_back_up(&self, disk: &mut PluggedDisk, archive: &GetArchiveResponse) -> Result<DiskState> {
         let device = disk.device.dev_path();
         let at = &self.args.mount_point;
         let (_, kind) = disk.file_system.clone().unwrap_or_default();
         let inspection = async {
             mount::mount(&device, &kind, at, MountMode::Read).await?;
-            let identification = self.identify_copy(disk, cluster_archive).await;
+            let identification = self.identify_copy(disk, archive).await;
             mount::unmount(at).await.and(identification)
         };
         let identification = inspection.await;
         let nodes = [self.node.clone()];
         // A known disk that does not mount, or that lost its copy, is a failed backup too.
         if let Err(failure) = &identification
-            && let Some(copy) = cluster_archive.copies.iter().find(|copy| copy.automatic && disk.may_hold_copy(copy))
+            && let Some(copy) = archive.copies.iter().find(|copy| copy.automatic && disk.may_hold_copy(copy))
         {
             record::record_failure(&nodes, copy, failure, self.session).await;
         }
@@ -243,37 +237,32 @@ impl BackupService<'_> {
             record::record_failure(&nodes, &copy, &failure, self.session).await;
             return Err(failure);
         }
-        let written = self.write_backup(disk, &copy, &folder, cluster_archive).await;
+        let written = self.write_backup(disk, &copy, &folder, archive).await;
         let unmount_result = mount::unmount(at).await;
         written.and_then(|state| unmount_result.map(|()| state))
     }
 
     /// Finds the copy on the mounted disk, and its folder. A UUID can be forged, so the id and the signatures must match too.
-    async fn identify_copy(
-        &self,
-        disk: &PluggedDisk,
-        cluster_archive: &GetArchiveResponse,
-    ) -> Result<(ArchiveCopy, PathBuf), Failure> {
-        for copy in cluster_archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)) {
+    async fn identify_copy(&self, disk: &PluggedDisk, archive: &GetArchiveResponse) -> Result<(ArchiveCopy, PathBuf)> {
+        for copy in archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)) {
             let below = Path::new(&copy.folder).components().filter(|part| matches!(part, Component::Normal(_)));
             let folder = self.args.mount_point.join(below.collect::<PathBuf>());
             let Ok(place) = ArchiveLocation::open(&folder.display().to_string()) else { continue };
             // Opening resolves symlinks, and a symlink on the disk could point to a folder of this computer.
-            if Path::new(&place.to_string()) != folder
-                || place.copy_id().await?.is_none_or(|id| id.to_wire() != copy.id)
-            {
+            let is_same_folder = Path::new(&place.to_string()) == folder;
+            if !is_same_folder || place.copy_id().await?.is_none_or(|id| id.to_wire() != copy.id) {
                 continue;
             }
             let catalogs = SeriesListing::read_from(&place).await?.catalogs;
             // A rotation changes the cluster's key, so the first key identifies the cluster.
-            let ours = &cluster_archive.first_network_key;
+            let ours = &archive.first_network_key;
             if !catalogs.is_empty()
                 && catalogs.iter().all(|catalog| catalog.head.original_cluster_key().to_string() == *ours)
             {
                 return Ok((copy.clone(), folder));
             }
         }
-        Err(archive::Error::Empty { location: disk.device.dev_path().display().to_string() }.into())
+        Err(Error::Empty { location: disk.device.dev_path().display().to_string() }.into())
     }
 
     async fn write_backup(
@@ -281,12 +270,12 @@ impl BackupService<'_> {
         disk: &mut PluggedDisk,
         copy: &ArchiveCopy,
         folder: &Path,
-        cluster_archive: &GetArchiveResponse,
-    ) -> Result<DiskState, Failure> {
+        archive: &GetArchiveResponse,
+    ) -> Result<DiskState> {
         let place = folder.display().to_string();
         let owner = mount::folder_owner(folder);
         // The cluster's record keeps the path that the operator uses, not this service's mount point.
-        let (connection, plugged_node_id) = (disk.connection, cluster_archive.node_id);
+        let (connection, plugged_node_id) = (disk.connection, archive.node_id);
         let target = ArchiveCopy { connection, plugged_node_id, failure_code: 0, overdue: false, ..copy.clone() };
         let job = BackupJob {
             place: &place,
@@ -295,9 +284,9 @@ impl BackupService<'_> {
             recheck: RecheckDepth::Names,
             other_timelines: OtherTimelinePolicy::Refuse,
             web_app_progress: Some(&self.progress),
-            cluster_archive,
+            cluster_archive: archive,
         };
-        let updated = job::run_backup(job, vec![(self.node.clone(), cluster_archive.clone())], self.session).await;
+        let updated = job::run_backup(job, vec![(self.node.clone(), archive.clone())], self.session).await;
         let chown_result = match owner {
             Some(owner) => mount::chown_to_owner(folder, &owner).await,
             None => Ok(()),
@@ -306,10 +295,7 @@ impl BackupService<'_> {
         disk.copy = Some(updated.copy_record.clone());
         chown_result?;
         // A node that is cut off cannot record the backup, so its web app reports success from the copy alone.
-        Ok(if updated.exit == Exit::Done && (updated.is_recorded || !cluster_archive.has_leader) {
-            DiskState::Done
-        } else {
-            DiskState::Failed
-        })
+        let is_done = updated.exit == Exit::Done && (updated.is_recorded || !archive.has_leader);
+        Ok(if is_done { DiskState::Done } else { DiskState::Failed })
     }
 }

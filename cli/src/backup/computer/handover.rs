@@ -5,12 +5,11 @@
 //! ```
 
 use super::script::{self, RepositoryAccess};
-use super::{find_by_name, new_write_header};
-use crate::failure::Failure;
-use crate::session::Session;
-use crate::session::calls::ClusterCalls;
+use super::{Runner, find_by_name};
+use crate::failure::{Failure, Result};
 use plantao_messages::say;
 use plantao_proto::public::v1::{self, Computer, RepositoryServer};
+use plantao_text::text;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -31,27 +30,74 @@ impl<'a> UnitIdAndSlug<'a> {
     }
 }
 
-/// Finds the web app of the node `via`, or else the unit's web app.
-pub(super) async fn find_web_app(
-    unit: UnitIdAndSlug<'_>,
-    via: Option<&str>,
-    cluster: &ClusterCalls,
-    session: &Session,
-) -> Result<RepositoryServer, Failure> {
-    let until = Instant::now() + WEB_APP_WAIT_MAX.min(session.timeout());
-    let mut has_printed_hint = false;
-    loop {
-        let servers = cluster.list_computers().await?.servers;
-        if let Some(server) = choose_web_app(&servers, unit, via) {
-            return script::check_server_is_script_safe(server).map(|()| server.clone());
+impl Runner<'_> {
+    /// Finds the web app of the node `via`, or else the unit's web app.
+    pub(super) async fn find_web_app(&self, unit: UnitIdAndSlug<'_>, via: Option<&str>) -> Result<RepositoryServer> {
+        let until = Instant::now() + WEB_APP_WAIT_MAX.min(self.session.timeout());
+        let mut has_printed_hint = false;
+        loop {
+            let servers = self.cluster.list_computers().await?.servers;
+            if let Some(server) = choose_web_app(&servers, unit, via) {
+                return script::check_server_is_script_safe(server).map(|()| server.clone());
+            }
+            if Instant::now() >= until {
+                return Err(Failure::NoWebApp { nodes: servers.into_iter().map(|server| server.node).collect() });
+            }
+            if !std::mem::replace(&mut has_printed_hint, true) {
+                self.session.hint(text!("computer-awaits-page"));
+            }
+            sleep(POLL_INTERVAL).await;
         }
-        if Instant::now() >= until {
-            return Err(Failure::NoWebApp { nodes: servers.into_iter().map(|server| server.node).collect() });
+    }
+
+    /// Replaces the password of a computer's account.
+    pub(super) async fn renew_password(&self, name: &str) -> Result<()> {
+        let request = v1::RenewAccountRequest { header: None, name: name.into() };
+        self.cluster.renew_account(&self.session.new_write_header()?, request).await?;
+        self.session.hint(text!("computer-account-renewed", name));
+        Ok(())
+    }
+
+    /// Requests a handover, or continues this operator's open handover, and waits at most `wait_ms` for a manager.
+    pub(super) async fn obtain_secrets(
+        &self,
+        name: &str,
+        server: RepositoryServer,
+        wait_ms: u64,
+    ) -> Result<RepositoryAccess> {
+        let request = v1::AskHandoverRequest { header: None, name: name.into() };
+        let number = self.cluster.ask_handover(&self.session.new_write_header()?, request).await?.version;
+        let lang = self.session.out.lang;
+        let until = Instant::now() + Duration::from_millis(wait_ms);
+        let clock = self.session.out.progress_bar(0, "{spinner} {elapsed} {msg}");
+        let mut has_printed_hint = false;
+        let waiting = async {
+            loop {
+                let list = self.cluster.list_computers().await?;
+                let computer = find_by_name(list.computers, name)?;
+                let ours = computer.handover.as_ref().filter(|open| open.number == number);
+                if ours.ok_or(Failure::HandoverEnded)?.confirmed || list.trial {
+                    return Ok(computer);
+                }
+                if !std::mem::replace(&mut has_printed_hint, true) {
+                    clock.suspend(|| self.session.hint(text!("computer-ask-manager", name, number)));
+                }
+                if Instant::now() >= until {
+                    return Err(Failure::HandoverPending);
+                }
+                clock.set_message(say!(lang, "computer-awaits-manager"));
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        let confirmed = waiting.await;
+        clock.finish_and_clear();
+        // This comes after the wait, because the keys may have been rotated meanwhile.
+        if confirmed?.account_expired {
+            self.renew_password(name).await?;
         }
-        if !std::mem::replace(&mut has_printed_hint, true) {
-            session.print_hint(&say!(session.out.lang, "computer-awaits-page"));
-        }
-        sleep(POLL_INTERVAL).await;
+        let secrets = self.cluster.fetch_computer_secrets(name).await?;
+        script::check_secrets_are_script_safe(&secrets)?;
+        Ok(RepositoryAccess { computer: name.to_owned(), server, secrets, as_of_ms: None })
     }
 }
 
@@ -65,58 +111,6 @@ fn choose_web_app<'a>(
         Some(node) => named(node),
         None => servers.iter().find(|server| server.unit_id == unit.id).or_else(|| named(unit.slug)),
     }
-}
-
-/// Replaces the password of a computer's account.
-pub(super) async fn renew_password(name: &str, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
-    cluster
-        .renew_account(&new_write_header(session)?, v1::RenewAccountRequest { header: None, name: name.into() })
-        .await?;
-    session.print_hint(&say!(session.out.lang, "computer-account-renewed", name));
-    Ok(())
-}
-
-/// Requests a handover, or continues this operator's open handover, and waits at most `wait_ms` for a manager.
-pub(super) async fn obtain_repository_secrets(
-    name: &str,
-    server: RepositoryServer,
-    wait_ms: u64,
-    cluster: &ClusterCalls,
-    session: &Session,
-) -> Result<RepositoryAccess, Failure> {
-    let request = v1::AskHandoverRequest { header: None, name: name.into() };
-    let number = cluster.ask_handover(&new_write_header(session)?, request).await?.version;
-    let lang = session.out.lang;
-    let until = Instant::now() + Duration::from_millis(wait_ms);
-    let clock = session.out.progress_bar(0, "{spinner} {elapsed} {msg}");
-    let mut has_printed_hint = false;
-    let waiting = async {
-        loop {
-            let list = cluster.list_computers().await?;
-            let computer = find_by_name(list.computers, name)?;
-            let ours = computer.handover.as_ref().filter(|open| open.number == number);
-            if ours.ok_or(Failure::HandoverEnded)?.confirmed || list.trial {
-                return Ok(computer);
-            }
-            if !std::mem::replace(&mut has_printed_hint, true) {
-                clock.suspend(|| session.print_hint(&say!(lang, "computer-ask-manager", name, number)));
-            }
-            if Instant::now() >= until {
-                return Err(Failure::HandoverPending);
-            }
-            clock.set_message(say!(lang, "computer-awaits-manager"));
-            sleep(POLL_INTERVAL).await;
-        }
-    };
-    let confirmed = waiting.await;
-    clock.finish_and_clear();
-    // This comes after the wait, because the keys may have been rotated meanwhile.
-    if confirmed?.account_expired {
-        renew_password(name, cluster, session).await?;
-    }
-    let secrets = cluster.fetch_computer_secrets(name).await?;
-    script::check_secrets_are_script_safe(&secrets)?;
-    Ok(RepositoryAccess { computer: name.to_owned(), server, secrets, as_of_ms: None })
 }
 
 #[cfg(test)]

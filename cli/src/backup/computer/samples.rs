@@ -1,7 +1,7 @@
 //! Fixed computers for golden files: one in each state.
 
 use super::script::RepositoryAccess;
-use super::view::{self, ComputerChange};
+use super::view::{self, Change};
 use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
 use crate::monitoring::status::computers::add_computers_to_report;
 use crate::output::{Formatter, Report};
@@ -83,16 +83,16 @@ pub(crate) fn computer_added_report(_: Lang) -> Report {
 
 pub(crate) fn pruning_report(lang: Lang) -> Report {
     let open = Computer { pruning_until_ms: SAMPLE_TIME_MS + HOUR_MS, ..computer("servidor", BackupState::Protected) };
-    view::change_report(&Formatter { lang, zone: &zone() }, &open, ComputerChange::Prune)
+    view::change_report(&Formatter { lang, zone: &zone() }, &open, Change::Prune)
 }
 
 pub(crate) fn repair_report(lang: Lang) -> Report {
     let open = Computer { pruning_until_ms: SAMPLE_TIME_MS + HOUR_MS, ..damaged_computer() };
-    view::change_report(&Formatter { lang, zone: &zone() }, &open, ComputerChange::Repair)
+    view::change_report(&Formatter { lang, zone: &zone() }, &open, Change::Repair)
 }
 
 pub(crate) fn undeleted_report(lang: Lang) -> Report {
-    let change = ComputerChange::Undelete { files: 412, is_reopened: false };
+    let change = Change::Undelete { files: 412, is_reopened: false };
     view::change_report(&Formatter { lang, zone: &zone() }, &computer("servidor", BackupState::Protected), change)
 }
 

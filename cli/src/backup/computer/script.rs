@@ -4,7 +4,7 @@
 //! as data. Every other value is limited to characters that need no quoting.
 
 use super::args::{BackupSources, Os};
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::escape;
 use crate::session::ids::hex;
 use plantao_messages::Lang;
@@ -98,24 +98,21 @@ impl RepositoryAccess {
 }
 
 /// Validates a web app's address and certificate. The web app chooses both, and root will run the script that contains them.
-pub(super) fn check_server_is_script_safe(server: &RepositoryServer) -> Result<(), Failure> {
-    if !server.address.is_empty()
-        && has_only_safe_characters(&server.address, ".-_:[]")
-        && has_only_safe_characters(&server.ca_pem, "+/=- \r\n")
-    {
+pub(super) fn check_server_is_script_safe(server: &RepositoryServer) -> Result<()> {
+    let is_safe =
+        has_only_safe_characters(&server.address, ".-_:[]") && has_only_safe_characters(&server.ca_pem, "+/=- \r\n");
+    if is_safe && !server.address.is_empty() {
         return Ok(());
     }
-    Err(Failure::BadResponse { why: Phrase("cli-address-or-certificate-of-web").to_string() })
+    Err(Failure::bad_response(Phrase("cli-address-or-certificate-of-web")))
 }
 
-pub(super) fn check_secrets_are_script_safe(secrets: &ComputerSecrets) -> Result<(), Failure> {
-    if [&secrets.account_password, &secrets.restic_password]
-        .iter()
-        .all(|it| !it.is_empty() && has_only_safe_characters(it, ""))
-    {
+pub(super) fn check_secrets_are_script_safe(secrets: &ComputerSecrets) -> Result<()> {
+    let is_safe = |password: &str| !password.is_empty() && has_only_safe_characters(password, "");
+    if is_safe(&secrets.account_password) && is_safe(&secrets.restic_password) {
         return Ok(());
     }
-    Err(Failure::BadResponse { why: Phrase("cli-passwords-not-letters-and-digits").to_string() })
+    Err(Failure::bad_response(Phrase("cli-passwords-not-letters-and-digits")))
 }
 
 fn has_only_safe_characters(text: &str, punctuation: &str) -> bool {
@@ -123,11 +120,10 @@ fn has_only_safe_characters(text: &str, punctuation: &str) -> bool {
 }
 
 /// Returns one line for each source. Each line begins with its kind, so no line can end the block that holds the list.
-pub(super) fn format_source_list(sources: &BackupSources, os: Os) -> Result<String, Failure> {
+pub(super) fn format_source_list(sources: &BackupSources, os: Os) -> Result<String> {
     let BackupSources { folder, postgres, mariadb, firebird, sqlite, omit } = sources;
     if !omit.is_empty() && folder.is_empty() {
-        let why = Phrase("cli-script-replaces-computer-whole-list").local();
-        return Err(Failure::BadValue { field: "--omit", why: why.to_owned() });
+        return Err(Failure::bad_value("--omit", Phrase("cli-script-replaces-computer-whole-list").local()));
     }
     let mut list = String::new();
     for (field, names) in [
@@ -141,7 +137,7 @@ pub(super) fn format_source_list(sources: &BackupSources, os: Os) -> Result<Stri
         let kind = field.trim_start_matches('-');
         for name in names {
             if let Some(why) = invalid_source_reason(kind, name, os) {
-                return Err(Failure::BadValue { field, why: why.to_owned() });
+                return Err(Failure::bad_value(field, why));
             }
             list.extend([kind, " ", name, "\n"]);
         }

@@ -4,13 +4,13 @@ pub(crate) mod view;
 
 use super::NodeArchives;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
+use crate::output::files::write_failure;
 use crate::session::Session;
 use clap::{Args, Subcommand, ValueEnum};
-use plantao_messages::say;
 use plantao_net::archive::is_bucket_url;
 use plantao_proto::admin::v1::{self, DrillScenario, DrillVerdict};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -52,7 +52,7 @@ enum Scenario {
     StorageFailure = DrillScenario::StorageFailure as isize,
 }
 
-pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit> {
     match command {
         DrillCommand::Run(args) => run_drill(args, session).await,
         DrillCommand::List { overdue } => {
@@ -69,26 +69,18 @@ pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit
     }
 }
 
-async fn run_drill(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
+async fn run_drill(args: RunArgs, session: &Session) -> Result<Exit> {
     if args.from.is_some() && args.scenario != Scenario::Ransomware {
-        return Err(Failure::BadValue {
-            field: "--from",
-            why: Phrase("cli-only-scenario-ransomware-reads-copy").to_string(),
-        });
+        return Err(Failure::bad_value("--from", Phrase("cli-only-scenario-ransomware-reads-copy")));
     }
     // Paths are made absolute, because the node has another working directory.
     let absolute =
         |from: &String| Some(std::path::absolute(from).ok().filter(|_| !is_bucket_url(from))?.display().to_string());
     let copy = args.from.as_ref().and_then(absolute).or(args.from).unwrap_or_default();
     let (node, about) = NodeArchives::fetch(session).await?.retain_node(args.node.as_deref())?.most_up_to_date_unit();
-    let number = node
-        .start_drill(v1::StartDrillRequest { scenario: args.scenario as i32, copy })
-        .await
-        .map_err(Failure::from_admin_error)?
-        .number;
-    if !session.out.quiet {
-        session.out.print_stderr(&say!(session.out.lang, "backup-drill-begun", number, node = about.node_name));
-    }
+    let request = v1::StartDrillRequest { scenario: args.scenario as i32, copy };
+    let number = node.start_drill(request).await.map_err(Failure::from_admin_error)?.number;
+    session.note(text!("backup-drill-begun", number, node = about.node_name));
     let clock = session.out.progress_bar(0, "{spinner} {elapsed}");
     clock.enable_steady_tick(Duration::from_millis(200));
     let drill = node.wait_for_drill(number).await;
@@ -103,12 +95,12 @@ async fn run_drill(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
     })
 }
 
-async fn save_signed_report(number: u32, out: &Path, session: &Session) -> Result<Exit, Failure> {
+async fn save_signed_report(number: u32, out: &Path, session: &Session) -> Result<Exit> {
     let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
     let signed = node.get_drill_report(v1::GetDrillReportRequest { number }).await?;
     let paths = [out.to_owned(), out.with_added_extension("sig"), out.with_added_extension("pub")];
     for (path, bytes) in paths.iter().zip([&signed.report, &signed.signature, signed.public_key.as_bytes()]) {
-        std::fs::write(path, bytes).map_err(|source| Failure::WriteFile { path: path.clone(), source })?;
+        std::fs::write(path, bytes).map_err(write_failure(path))?;
     }
     session.print_list(&view::saved_files_report(session.out.lang, &paths.map(|path| path.display().to_string())))
 }

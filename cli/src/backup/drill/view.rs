@@ -1,8 +1,8 @@
 //! Drills as tables and as JSON.
 
 use crate::output::json::signed_files_json;
-use crate::output::{Cell, Column, Formatter, Items, Report, StateLabels, Table, Tone};
-use crate::time::rfc3339;
+use crate::output::{Cell, Formatter, Report, StateLabels, Table, Tone};
+use crate::time::{rfc3339, rfc3339_if_set};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_span, say};
 use plantao_net::system::shell::shell_word;
@@ -29,30 +29,32 @@ fn finding_text(lang: Lang, drill: &Drill) -> Option<String> {
     (!drill.finding.is_empty()).then(|| lang.say(drill.failure_text()))
 }
 
-/// Returns the RPO and RTO cells: the worst of `measures`, marked if it misses its goal.
-fn rpo_rto_cells(drill: &Drill, measures: &[DrillMeasure]) -> [Cell; 2] {
-    let cell = |mark: &str, of: fn(&DrillMeasure) -> u64, goal_ms| match measures.iter().map(of).max() {
-        Some(ms) => Cell {
-            text: format!("{mark}{}", format_span(ms)),
-            tone: if ms > goal_ms { Tone::Bad } else { Tone::Plain },
-        },
-        None => "–".into(),
-    };
+/// Returns the worst RPO of `measures`, marked if it misses its goal.
+fn rpo_cell(drill: &Drill, measures: &[DrillMeasure]) -> Cell {
+    goal_cell("", measures.iter().map(|one| one.rpo_ms).max(), drill.rpo_goal_ms)
+}
+
+/// Returns the worst RTO of `measures`, marked if it misses its goal.
+fn rto_cell(drill: &Drill, measures: &[DrillMeasure]) -> Cell {
     let mark = if measures.iter().any(|one| one.estimated) { "≈ " } else { "" };
-    [cell("", |one| one.rpo_ms, drill.rpo_goal_ms), cell(mark, |one| one.rto_ms, drill.rto_goal_ms)]
+    goal_cell(mark, measures.iter().map(|one| one.rto_ms).max(), drill.rto_goal_ms)
+}
+
+fn goal_cell(mark: &str, worst_ms: Option<u64>, goal_ms: u64) -> Cell {
+    let Some(ms) = worst_ms else { return "–".into() };
+    Cell { text: format!("{mark}{}", format_span(ms)), tone: if ms > goal_ms { Tone::Bad } else { Tone::Plain } }
 }
 
 fn to_json(drill: &Drill) -> Object {
     let measure = |one: &DrillMeasure| {
-        let DrillMeasure { module, restored, live, compared, rpo_ms, rto_ms, estimated } = one;
         object! {
-            module: &str = module,
-            restored: u64 = *restored,
-            live: u64 = *live,
-            compared: u64 = *compared,
-            rpo_ms: u64 = *rpo_ms,
-            rto_ms: u64 = *rto_ms,
-            estimated: bool = *estimated,
+            module: &str = &one.module,
+            restored: u64 = one.restored,
+            live: u64 = one.live,
+            compared: u64 = one.compared,
+            rpo_ms: u64 = one.rpo_ms,
+            rto_ms: u64 = one.rto_ms,
+            estimated: bool = one.estimated,
         }
     };
     object! {
@@ -61,7 +63,7 @@ fn to_json(drill: &Drill) -> Object {
         node: &str = &drill.node_name,
         source: &str = if drill.scenario() == DrillScenario::Ransomware { "backup" } else { "node_archive" },
         started_at: Option<String> = rfc3339(drill.started_ms),
-        ended_at: Option<String> = (drill.ended_ms != 0).then(|| rfc3339(drill.ended_ms)).flatten(),
+        ended_at: Option<String> = rfc3339_if_set(drill.ended_ms),
         verdict: &str = verdict_labels(drill).json_key,
         finding: &str = &drill.finding,
         rpo_goal_ms: u64 = drill.rpo_goal_ms,
@@ -71,33 +73,11 @@ fn to_json(drill: &Drill) -> Object {
 }
 
 pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
-    let row = |one: &DrillMeasure| {
-        let counts = [one.restored, one.live, one.compared].map(|count| count.to_string().into());
-        [Cell::from(say!(lang, "audit-key", key = one.module))]
-            .into_iter()
-            .chain(counts)
-            .chain(rpo_rto_cells(drill, std::slice::from_ref(one)))
-            .collect()
-    };
-    let figures = [
-        Phrase("backup-restored"),
-        Phrase("live"),
-        Phrase("backup-compared"),
-        Phrase("backup-rpo"),
-        Phrase("backup-rto"),
-    ];
-    let columns = [Column::left(Phrase("module"))].into_iter().chain(figures.map(Column::number)).collect();
     let number = drill.number;
+    let verdict = verdict_labels(drill).phrase;
     let scenario = &scenario_name(drill.scenario());
     let footer = [
-        Some(say!(
-            lang,
-            "backup-drill-title",
-            number,
-            scenario,
-            node = drill.node_name,
-            verdict = verdict_labels(drill).phrase
-        )),
+        Some(say!(lang, "backup-drill-title", number, scenario, node = drill.node_name, verdict)),
         finding_text(lang, drill),
         (drill.scenario() != DrillScenario::Ransomware).then(|| say!(lang, "backup-own-archive")),
         (!drill.measures.is_empty())
@@ -105,63 +85,49 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
         drill.measures.iter().any(|one| one.estimated).then(|| say!(lang, "backup-estimated")),
         Some(say!(lang, "backup-report-next", number)),
     ];
-    let table = Table {
-        footer: footer.into_iter().flatten().collect(),
-        ..Table::new(columns, drill.measures.iter().map(row).collect())
-    };
-    Report { kind: "drill", head: Object::default(), items: Items::One("drill", to_json(drill)), table }
+    let table = Table::of(&drill.measures)
+        .left(Phrase("module"), |one| say!(lang, "audit-key", key = one.module))
+        .number(Phrase("backup-restored"), |one| one.restored.to_string())
+        .number(Phrase("live"), |one| one.live.to_string())
+        .number(Phrase("backup-compared"), |one| one.compared.to_string())
+        .number(Phrase("backup-rpo"), |one| rpo_cell(drill, std::slice::from_ref(one)))
+        .number(Phrase("backup-rto"), |one| rto_cell(drill, std::slice::from_ref(one)))
+        .with_footer(footer.into_iter().flatten());
+    Report::one("drill", "drill", to_json(drill), table)
 }
 
 pub(super) fn list_report(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
-    let row = |drill: &Drill| {
-        let StateLabels { phrase: word, tone, .. } = verdict_labels(drill);
-        let about = [
-            drill.number.to_string(),
-            reader.format_time(drill.started_ms),
-            scenario_name(drill.scenario()),
-            drill.node_name.clone(),
-        ];
-        let verdict = Cell { text: reader.lang.localize(word).to_owned(), tone };
-        about.map(Cell::from).into_iter().chain([verdict]).chain(rpo_rto_cells(drill, &drill.measures)).collect()
-    };
-    let words = [Phrase("id"), Phrase("start"), Phrase("backup-scenario"), Phrase("node"), Phrase("outcome")];
-    let columns =
-        words.map(Column::left).into_iter().chain([Phrase("backup-rpo"), Phrase("backup-rto")].map(Column::number));
-    let footer = drills
-        .iter()
-        .filter_map(|drill| Some(format!("{}: {}", drill.number, finding_text(reader.lang, drill)?)))
-        .collect();
-    let table = Table { footer, ..Table::new(columns.collect(), drills.iter().map(row).collect()) };
-    Report {
-        kind: "drills",
-        head: Object::default(),
-        items: Items::Many("drills", drills.iter().map(to_json).collect()),
-        table,
-    }
+    let finding = |drill: &Drill| Some(format!("{}: {}", drill.number, finding_text(reader.lang, drill)?));
+    let table = Table::of(drills)
+        .left(Phrase("id"), |drill| drill.number.to_string())
+        .left(Phrase("start"), |drill| reader.format_time(drill.started_ms))
+        .left(Phrase("backup-scenario"), |drill| scenario_name(drill.scenario()))
+        .left(Phrase("node"), |drill| &drill.node_name)
+        .left(Phrase("outcome"), |drill| verdict_labels(drill).cell(reader.lang))
+        .number(Phrase("backup-rpo"), |drill| rpo_cell(drill, &drill.measures))
+        .number(Phrase("backup-rto"), |drill| rto_cell(drill, &drill.measures))
+        .with_footer(drills.iter().filter_map(finding));
+    Report::many("drills", "drills", drills.iter().map(to_json), table)
 }
 
 pub(super) fn overdue_drills_report(reader: &Formatter<'_>, overdue: &[DrillDue]) -> Report {
-    let last = |one: &DrillDue| (one.restored_ms != 0).then_some(one.restored_ms);
-    let row = |one: &DrillDue| {
-        let last = last(one)
-            .map_or_else(|| reader.lang.localize(Phrase("backup-never-word")).to_owned(), |ms| reader.format_time(ms));
-        vec![scenario_name(one.scenario()).into(), last.into()]
-    };
     let value = |one: &DrillDue| {
         object! {
             scenario: String = scenario_name(one.scenario()),
-            restored_at: Option<String> = last(one).and_then(rfc3339),
+            restored_at: Option<String> = rfc3339_if_set(one.restored_ms),
         }
     };
     let first = overdue.first().map(|one| scenario_name(one.scenario()));
     let next = first.as_ref().map_or(text!("backup-none-overdue"), |scenario| text!("backup-run-next", scenario));
-    let columns = [Phrase("backup-scenario"), Phrase("backup-last-restore")].map(Column::left).into();
-    Report {
-        kind: "drills_overdue",
-        head: Object::default(),
-        items: Items::Many("scenarios", overdue.iter().map(value).collect()),
-        table: Table { footer: vec![reader.lang.say(next)], ..Table::new(columns, overdue.iter().map(row).collect()) },
-    }
+    let last = |one: &DrillDue| match one.restored_ms {
+        0 => reader.lang.localize(Phrase("backup-never-word")).to_owned(),
+        ms => reader.format_time(ms),
+    };
+    let table = Table::of(overdue)
+        .left(Phrase("backup-scenario"), |one| scenario_name(one.scenario()))
+        .left(Phrase("backup-last-restore"), last)
+        .with_footer([reader.lang.say(next)]);
+    Report::many("drills_overdue", "scenarios", overdue.iter().map(value), table)
 }
 
 /// How to check a signed report, given the paths of the report, its signature and the key.
@@ -173,13 +139,9 @@ pub(crate) fn verify_command_hint(lang: Lang, paths: &[String; 3]) -> String {
 
 pub(super) fn saved_files_report(lang: Lang, paths: &[String; 3]) -> Report {
     let [report, _, key] = paths;
-    let table = Table::from_fields(lang, vec![(Phrase("file"), report.into()), (Phrase("public-key"), key.into())]);
-    Report {
-        kind: "drill_report",
-        head: Object::default(),
-        items: Items::One("files", signed_files_json(paths)),
-        table: Table { footer: vec![verify_command_hint(lang, paths)], ..table },
-    }
+    let fields = vec![(Phrase("file"), report.into()), (Phrase("public-key"), key.into())];
+    let table = Table::from_fields(lang, fields).with_footer([verify_command_hint(lang, paths)]);
+    Report::one("drill_report", "files", signed_files_json(paths), table)
 }
 
 #[cfg(test)]

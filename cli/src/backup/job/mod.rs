@@ -16,9 +16,8 @@ use super::target::RememberedDisks;
 use super::{LocationArgs, NodeArchives, identity, naming, outboxes, record, target, unplugged_disks};
 use crate::backup::view::post_backup_results_json;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::failure_message::RefusalSubject;
-use crate::output::format_failure;
+use crate::failure::{Failure, Result};
+use crate::output::quote_failure;
 use crate::session::country::{CountryArgs, CountryPrompt};
 use crate::session::{Session, country};
 use crate::time;
@@ -33,6 +32,7 @@ use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_proto::public::v1::{BackupProgress, backup_progress::Step};
+use plantao_text::text;
 use std::path::Path;
 use tokio::sync::watch;
 
@@ -77,7 +77,7 @@ pub(super) struct BackupOutcome {
     pub(super) exit: Exit,
 }
 
-pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit> {
     let archives = NodeArchives::fetch(session).await?;
     let cluster_archive = archives.newest_response().clone();
     let nodes = archives.retain_node(args.node.as_deref())?.nodes;
@@ -94,12 +94,10 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Fai
     }
     let recheck = if args.verify { RecheckDepth::Content } else { RecheckDepth::Names };
     let other_timelines = if args.take_over { OtherTimelinePolicy::SetAside } else { OtherTimelinePolicy::Refuse };
-    let place = &args.to.place;
-    let name = args.name.as_deref();
     let job = BackupJob {
-        place,
+        place: &args.to.place,
         target,
-        name,
+        name: args.name.as_deref(),
         recheck,
         other_timelines,
         web_app_progress: None,
@@ -132,14 +130,11 @@ async fn choose_country(
     target: &v1::ArchiveCopy,
     cluster_archive: &GetArchiveResponse,
     session: &Session,
-) -> Result<Option<Country>, Failure> {
+) -> Result<Option<Country>> {
     let question = if !args.is_given() {
-        let is_asked = session.may_prompt() && cluster_archive.has_leader && target.kind() != CopyKind::Folder;
-        if is_asked && identity::is_new_location(target, &cluster_archive.copies).await {
-            CountryPrompt::Ask
-        } else {
-            CountryPrompt::Skip
-        }
+        let may_ask = session.may_prompt() && cluster_archive.has_leader && target.kind() != CopyKind::Folder;
+        let is_asked = may_ask && identity::is_new_location(target, &cluster_archive.copies).await;
+        if is_asked { CountryPrompt::Ask } else { CountryPrompt::Skip }
     } else if cluster_archive.has_leader || identity::is_new_location(target, &cluster_archive.copies).await {
         CountryPrompt::Skip
     } else {
@@ -154,7 +149,7 @@ pub(super) async fn run_backup(
     job: BackupJob<'_>,
     nodes: Vec<(AdminNode, GetArchiveResponse)>,
     session: &Session,
-) -> Result<BackupOutcome, Failure> {
+) -> Result<BackupOutcome> {
     let known_copies = &job.cluster_archive.copies;
     let writers: Vec<_> = nodes.iter().filter(|(_, one)| one.has_leader).map(|(node, _)| node.clone()).collect();
     // An unreachable bucket cannot return its id, so buckets are matched by name.
@@ -173,11 +168,7 @@ pub(super) async fn run_backup(
             // Either this disk has lost the backup that was recorded for its file system, or that backup is on a clone.
             for lost in tracked.iter().filter(|copy| !copy.volume.is_empty()) {
                 record::record_failure(&writers, lost, &record::damage_failure(), session).await;
-                session.out.print_stderr(&say!(
-                    session.out.lang,
-                    "backup-backup-lost",
-                    name = naming::display_name(&lost.name, &lost.id)
-                ));
+                session.warn(text!("backup-backup-lost", name = naming::display_name(&lost.name, &lost.id)));
             }
             tracked.retain(|copy| copy.kind() == CopyKind::Bucket);
         }
@@ -212,32 +203,31 @@ struct VerificationOutcome {
 /// Verifies the copy, runs a trial restore if one is due, and deletes expired files only if both succeeded.
 async fn verify_and_prune(
     copy: &ArchiveCopy,
-    backup_result: &mut BackupResult,
+    backup: &mut BackupResult,
     known: Option<&v1::ArchiveCopy>,
     nodes: &[(AdminNode, GetArchiveResponse)],
-    progress_display: &ProgressDisplay<'_>,
+    display: &ProgressDisplay<'_>,
     lang: Lang,
 ) -> Result<VerificationOutcome, Error> {
     let place = copy.location();
     let (verification, read_since_ms) = copy.finish().await?;
-    let (_, damaged_files) = restorable_timeline(place, verification, &backup_result.catalog)?;
+    let (_, damaged_files) = restorable_timeline(place, verification, &backup.catalog)?;
     let damaged = damaged_files.len();
-    let is_due = backup_result.progress.repaired_files > 0
-        || known.is_none_or(|known| known.trial_due || known.paper != backup_result.catalog.head.recovery_key_number());
+    let is_due = backup.progress.repaired_files > 0
+        || known.is_none_or(|known| known.trial_due || known.paper != backup.catalog.head.recovery_key_number());
     let mut trial = TrialRestore::NotDue;
     if is_due && damaged == 0 && !place.is_bucket() {
-        progress_display.show_progress(Step::Trial, 0, 0);
-        trial = TrialRestore::run(place, backup_result, nodes, lang).await?;
+        display.show_progress(Step::Trial, 0, 0);
+        trial = TrialRestore::run(place, backup, nodes, lang).await?;
     }
     let now_ms = time::now_ms();
-    let until_ms = backup_result.catalog.head.until_ms;
+    let until_ms = backup.catalog.head.until_ms;
     if (now_ms - until_ms).abs() > DAY_MS {
         // Cluster time stands still on a unit that is cut off, so warn only if some node has a leader.
-        backup_result
-            .remarks
-            .extend(nodes.iter().any(|(_, one)| one.has_leader).then(|| say!(lang, "backup-clocks-differ")));
+        let has_leader = nodes.iter().any(|(_, one)| one.has_leader);
+        backup.remarks.extend(has_leader.then(|| say!(lang, "backup-clocks-differ")));
     } else if damaged == 0 && !matches!(trial, TrialRestore::Postponed(_)) {
-        copy.prune(&backup_result.catalog, now_ms.min(until_ms)).await?;
+        copy.prune(&backup.catalog, now_ms.min(until_ms)).await?;
     }
     Ok(VerificationOutcome { damaged, read_since_ms, trial })
 }
@@ -249,51 +239,26 @@ fn is_outage_failure(failure: &Failure) -> bool {
 /// Records the backup and its check in the cluster, and prints a failure to do so.
 /// A cluster without a majority needs its backup most, so an outage does not fail the run.
 async fn record_outcome(
-    backup_result: &BackupResult,
+    backup: &BackupResult,
     copy_record: &v1::ArchiveCopy,
     verification: &VerificationOutcome,
     session: &Session,
-) -> Result<(), Failure> {
-    let lang = session.out.lang;
-    let recorded = record::record_backup(&backup_result.node, copy_record).await;
+) -> Result<()> {
+    let node = &backup.node;
+    let recorded = record::record_backup(node, copy_record).await;
     match &recorded {
         Ok(()) if verification.damaged > 0 => {
-            record::record_failure(
-                std::slice::from_ref(&backup_result.node),
-                copy_record,
-                &record::damage_failure(),
-                session,
-            )
-            .await
+            record::record_failure(std::slice::from_ref(node), copy_record, &record::damage_failure(), session).await
         }
-        Ok(()) => {
-            let event = if matches!(verification.trial, TrialRestore::Passed) {
-                v1::CopyEvent::Tried
-            } else {
-                v1::CopyEvent::Read
-            };
-            if let Some(read_since_ms) = verification.read_since_ms {
-                record::record_passed_check(
-                    &backup_result.node,
-                    copy_record,
-                    event,
-                    read_since_ms,
-                    backup_result.progress.repaired_files,
-                    session,
-                )
-                .await;
-            }
+        Ok(()) if let Some(read_since_ms) = verification.read_since_ms => {
+            let is_tried = matches!(verification.trial, TrialRestore::Passed);
+            let event = if is_tried { v1::CopyEvent::Tried } else { v1::CopyEvent::Read };
+            let repaired_files = backup.progress.repaired_files;
+            record::record_passed_check(node, copy_record, event, read_since_ms, repaired_files, session).await;
         }
-        Err(failure) if is_outage_failure(failure) => {
-            session.out.print_stderr(&say!(lang, "backup-not-noted-in-outage"))
-        }
-        Err(failure) => {
-            session.out.print_stderr(&say!(
-                lang,
-                "backup-not-noted",
-                why = format_failure(failure, lang, &RefusalSubject::default()).trim_end()
-            ));
-        }
+        Ok(()) => {}
+        Err(failure) if is_outage_failure(failure) => session.warn(text!("backup-not-noted-in-outage")),
+        Err(failure) => session.warn(text!("backup-not-noted", why = quote_failure(failure, session.out.lang))),
     }
     recorded
 }
@@ -305,40 +270,31 @@ async fn write_backup(
     identity: LocationIdentity,
     nodes: Vec<(AdminNode, GetArchiveResponse)>,
     session: &Session,
-) -> Result<BackupOutcome, Failure> {
+) -> Result<BackupOutcome> {
     let lang = session.out.lang;
     let previous_label = place.label().await?;
     let known_id = if let LocationIdentity::Same(id) = identity { Some(id) } else { None };
-    let known_copy = job.cluster_archive.copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
-    let name = naming::choose_copy_name(
-        known_id,
-        &job.target,
-        job.name,
-        previous_label.name.clone(),
-        &job.cluster_archive.copies,
-    )?;
+    let copies = &job.cluster_archive.copies;
+    let known_copy = copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
+    let name = naming::choose_copy_name(known_id, &job.target, job.name, previous_label.name.clone(), copies)?;
     let admin_nodes = Vec::from_iter(nodes.iter().map(|(node, _)| node.clone()));
     let delivered = outboxes::list_delivered_outbox_files(place, &admin_nodes).await?;
 
-    let progress_display = ProgressDisplay::new(session, job.web_app_progress);
-    let found_damaged = copy
-        .reread_due_files(time::now_ms(), &|done, total| progress_display.show_progress(Step::Rereading, done, total))
-        .await?;
-    let mut backup_result =
-        copy_from_any_node(&mut copy, nodes.clone(), job.other_timelines, &progress_display, session).await?;
-    backup_result.progress.repaired_files = backup_result.progress.repaired_files.max(found_damaged as u64);
+    let display = ProgressDisplay::new(session, job.web_app_progress);
+    let on_reread = |done, total| display.show_progress(Step::Rereading, done, total);
+    let found_damaged = copy.reread_due_files(time::now_ms(), &on_reread).await?;
+    let mut backup = copy_from_any_node(&mut copy, nodes.clone(), job.other_timelines, &display, session).await?;
+    backup.progress.repaired_files = backup.progress.repaired_files.max(found_damaged as u64);
     let id = place.put_copy_id(known_id).await?;
-    let progress = backup_result.progress;
-    let recovery_keys =
-        job.cluster_archive.papers.iter().map(|recovery_key| (recovery_key.number, recovery_key.made_ms)).collect();
+    let progress = backup.progress;
+    let recovery_keys = job.cluster_archive.papers.iter().map(|key| (key.number, key.made_ms)).collect();
     place.put_label(&BackupCopyLabel { name: name.clone(), recovery_keys }).await?;
     let delivered = if progress.missing_chunks == 0 { delivered.as_slice() } else { &[] };
     let outboxes = OutboxBackup::copy_outboxes(place, &admin_nodes, delivered, lang).await?;
-    let warnings = place.renew_object_locks(time::now_ms().min(backup_result.catalog.head.until_ms)).await?;
-    let verification_outcome =
-        verify_and_prune(&copy, &mut backup_result, known_copy, &nodes, &progress_display, lang).await?;
-    let (mut holding, _) = restorable_timeline(place, copy.verify_copy().await?, &backup_result.catalog)?;
-    drop(progress_display);
+    let warnings = place.renew_object_locks(time::now_ms().min(backup.catalog.head.until_ms)).await?;
+    let checks = verify_and_prune(&copy, &mut backup, known_copy, &nodes, &display, lang).await?;
+    let (mut holding, _) = restorable_timeline(place, copy.verify_copy().await?, &backup.catalog)?;
+    drop(display);
 
     let mut copy_record = v1::ArchiveCopy {
         id: id.to_wire(),
@@ -348,46 +304,37 @@ async fn write_backup(
         seen_ms: time::now_ms(),
         keys_from_ms: place.oldest_key_file_ms().await?.unwrap_or_default(),
         name: name.clone().unwrap_or_default(),
-        paper: backup_result.catalog.head.recovery_key_number(),
+        paper: backup.catalog.head.recovery_key_number(),
         ..job.target.clone()
     };
-    let recorded = record_outcome(&backup_result, &copy_record, &verification_outcome, session).await;
+    let recorded = record_outcome(&backup, &copy_record, &checks, session).await;
     let is_outage = recorded.as_ref().is_err_and(is_outage_failure);
     if recorded.is_ok() {
-        copy_record = record::with_cluster_assessment(&backup_result.node, copy_record).await;
+        copy_record = record::with_cluster_assessment(&backup.node, copy_record).await;
     }
     super::job::bucket_warnings::print_bucket_warnings(&warnings, session);
 
     let reader = session.formatter();
     let mut report = reader.backup_report(&copy_record, progress, job.cluster_archive);
-    if verification_outcome.damaged > 0 {
+    if checks.damaged > 0 {
         report.table.footer[0] =
-            say!(lang, "backup-damage-remains", files = verification_outcome.damaged, place = &shell_word(job.place));
+            say!(lang, "backup-damage-remains", files = checks.damaged, place = &shell_word(job.place));
     } else if (is_outage || !outboxes.incomplete_nodes.is_empty()) && progress.missing_chunks == 0 {
         report.table.footer[0] = say!(lang, "outbox-written-without-all");
     }
     report.table.footer.splice(..0, outboxes.lines);
-    let trial = verification_outcome.trial.json_key();
-    report.head.extend(post_backup_results_json(
-        outboxes.copied,
-        &outboxes.incomplete_nodes,
-        verification_outcome.damaged,
-        trial,
-    ));
-    let repaired = progress.repaired_files.saturating_sub(verification_outcome.damaged as u64);
+    let trial = checks.trial.json_key();
+    report.head.extend(post_backup_results_json(outboxes.copied, &outboxes.incomplete_nodes, checks.damaged, trial));
+    let repaired = progress.repaired_files.saturating_sub(checks.damaged as u64);
     let repaired = (repaired > 0).then(|| say!(lang, "backup-repaired", files = repaired));
-    holding.remarks = backup_result
-        .remarks
-        .into_iter()
-        .chain(repaired)
-        .chain(verification_outcome.trial.report_sentence(lang))
-        .collect();
+    holding.remarks = backup.remarks;
+    holding.remarks.extend(repaired.into_iter().chain(checks.trial.report_sentence(lang)));
     let mut report = holding.add_to_report(report, &reader);
     report.table.footer.extend((identity == LocationIdentity::Duplicate).then(|| say!(lang, "backup-clone-found")));
     let is_newly_named = name != previous_label.name && copy_record.kind() == CopyKind::Disk;
     report.table.footer.extend(is_newly_named.then(|| say!(lang, "backup-write-on-disk", name = copy_record.name)));
     session.out.print_report(&report)?;
-    let exit = match verification_outcome.damaged {
+    let exit = match checks.damaged {
         0 if progress.missing_chunks == 0 && !outboxes.is_partial => Exit::Done,
         0 => Exit::Partial,
         _ => Exit::Integrity,

@@ -1,9 +1,7 @@
 //! The trial restore at the end of a backup to a disk. A unit's node restores from files that this program reads from the disk.
 
 use crate::backup::source_nodes::BackupResult;
-use crate::failure::Failure;
-use crate::output::failure_message::RefusalSubject;
-use crate::output::format_failure;
+use crate::output::quote_failure;
 use plantao_client::AdminNode;
 use plantao_messages::{Lang, say};
 use plantao_net::archive::{ArchiveLocation, Error};
@@ -37,9 +35,7 @@ impl TrialRestore {
                 DrillVerdict::Failed => Err(Error::TrialFailed { finding: drill.failure_text() }),
                 _ => Ok(Self::Postponed(lang.say(drill.failure_text()))),
             },
-            Err(error @ Error::Node(_)) => Ok(Self::Postponed(
-                format_failure(&Failure::from(error), lang, &RefusalSubject::default()).trim_end().to_owned(),
-            )),
+            Err(error @ Error::Node(_)) => Ok(Self::Postponed(quote_failure(&error.into(), lang))),
             Err(error) => Err(error),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::parse_appointment_id;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, WriteTarget};
 use clap::Args;
@@ -32,7 +32,7 @@ struct AmendmentArgs {
     unconfirmed: bool,
 }
 
-pub(super) async fn run(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: AmendArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let object = parse_appointment_id(&args.appointment)?;
     let header = session.write_header(&args.write)?;

@@ -2,12 +2,13 @@
 
 use super::{BookingFormatter, author_name, load_directory_names, parse_appointment_id, slot_json};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::output::{Cell, Report, Table};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
+use itertools::Itertools;
 use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::public::v1::{Appointment, AppointmentVersion, ListAppointmentVersionsResponse};
@@ -20,7 +21,7 @@ pub(crate) struct HistoryArgs {
     appointment: String,
 }
 
-pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let id = parse_appointment_id(&args.appointment)?;
     let response = cluster.appointment_versions(id).await?;
@@ -52,58 +53,36 @@ fn to_json(one: &AppointmentVersion) -> Object {
 fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListAppointmentVersionsResponse) -> Report {
     let translate = |say| formatter.lang.say(&say);
     let zone_of = |one: &AppointmentVersion| formatter.zone.unit_zone(&one.slot.clone().unwrap_or_default().unit_id);
-    let row = |one: &AppointmentVersion| {
-        let slot = one.slot.clone().unwrap_or_default();
-        let zone = zone_of(one);
-        let restored =
-            (one.restored_version > 0).then(|| translate(text!("undo-restored", version = one.restored_version)));
-        let reason = [restored.unwrap_or_default(), one.reason.clone()];
-        let reason: Vec<String> = reason.into_iter().filter(|text| !text.is_empty()).collect();
-        vec![
-            Cell::version(one.version),
-            zone.format_minute_with_zone(one.at_ms, formatter.lang).into(),
-            zone.format_minute_with_zone(slot.start_ms, formatter.lang).into(),
-            formatter.names.name_or_id(&slot.practitioner_id).into(),
-            formatter.names.name_or_id(&slot.room_id).into(),
-            formatter.state_cell(&version_to_booking(one)),
-            Cell::yes_or_no(formatter.lang, one.encaixe),
-            reason.join(": ").into(),
-            author_name(&one.author, &one.author_id).into(),
-            Cell::yes_or_no(formatter.lang, one.confirmed),
-            one.service.as_str().into(),
-        ]
-    };
+    let slot = |one: &AppointmentVersion| one.slot.clone().unwrap_or_default();
     let head = object! {
         appointment_id: &str = id,
         patient_id: String = ids::format_id(&response.patient_id),
         older_missing: bool = response.older_missing,
         ..report_as_of_fields(response.as_of.as_ref()),
     };
-    let columns = vec![
-        Column::number(Phrase("version")),
-        Column::left(Phrase("at")),
-        Column::left(Phrase("start")),
-        Column::left(Phrase("practitioner")),
-        Column::left(Phrase("room")),
-        Column::left(Phrase("state")),
-        Column::left(Phrase("encaixe")).only_if_wide(),
-        Column::left(Phrase("reason")),
-        Column::left(Phrase("author")),
-        Column::left(Phrase("confirmed")).only_if_wide(),
-        Column::left(Phrase("service")).only_if_wide(),
-    ];
     let zones: BTreeSet<String> =
         response.versions.iter().map(|one| zone_of(one).name_with_abbreviation(one.at_ms)).collect();
     let zones =
         (!zones.is_empty()).then(|| say!(formatter.lang, "cli-time-zones", zones = Vec::from_iter(zones).join(", ")));
-    let footer =
-        zones.into_iter().chain(response.older_missing.then(|| translate(text!("undo-older-missing")))).collect();
-    Report {
-        kind: "appointment_history",
-        head,
-        items: Items::Many("versions", response.versions.iter().map(to_json).collect()),
-        table: Table { footer, ..Table::new(columns, response.versions.iter().map(row).collect()) },
-    }
+    let footer = zones.into_iter().chain(response.older_missing.then(|| translate(text!("undo-older-missing"))));
+    let table = Table::of(&response.versions)
+        .number(Phrase("version"), |one| Cell::version(one.version))
+        .left(Phrase("at"), |one| zone_of(one).format_minute_with_zone(one.at_ms, formatter.lang))
+        .left(Phrase("start"), |one| zone_of(one).format_minute_with_zone(slot(one).start_ms, formatter.lang))
+        .left(Phrase("practitioner"), |one| formatter.names.name_or_id(&slot(one).practitioner_id))
+        .left(Phrase("room"), |one| formatter.names.name_or_id(&slot(one).room_id))
+        .left(Phrase("state"), |one| formatter.state_cell(&version_to_booking(one)))
+        .wide(Phrase("encaixe"), |one| Cell::yes_or_no(formatter.lang, one.encaixe))
+        .left(Phrase("reason"), |one| {
+            let restored =
+                (one.restored_version > 0).then(|| translate(text!("undo-restored", version = one.restored_version)));
+            [restored.unwrap_or_default(), one.reason.clone()].iter().filter(|text| !text.is_empty()).join(": ")
+        })
+        .left(Phrase("author"), |one| author_name(&one.author, &one.author_id))
+        .wide(Phrase("confirmed"), |one| Cell::yes_or_no(formatter.lang, one.confirmed))
+        .wide(Phrase("service"), |one| &one.service)
+        .with_footer(footer);
+    Report::many("appointment_history", "versions", response.versions.iter().map(to_json), table).with_head(head)
 }
 
 #[cfg(test)]

@@ -4,9 +4,8 @@ mod amend;
 pub(crate) mod history;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::failure::{Failure, Result};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::names::Names;
 use crate::session::options::WriteOptions;
@@ -69,7 +68,7 @@ pub(crate) struct ListArgs {
 
 impl ListArgs {
     /// A date given as `--to` is inclusive. Without `--to`, the list ends with the day of `--from`.
-    fn time_range_ms(&self, zone: &Zone) -> Result<(i64, i64), Failure> {
+    fn time_range_ms(&self, zone: &Zone) -> Result<(i64, i64)> {
         let Some(from) = &self.from else {
             return zone.parse_day_range(&self.day.clone().unwrap_or_else(|| zone.format_day(time::now_ms())));
         };
@@ -77,7 +76,7 @@ impl ListArgs {
         let to = self.to.clone().unwrap_or_else(|| zone.format_day(from_ms));
         let to_ms = zone.parse_day_range(&to).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse(&to))?;
         if to_ms <= from_ms {
-            return Err(Failure::BadValue { field: "--to", why: Phrase("cli-not-after").to_string() });
+            return Err(Failure::bad_value("--to", Phrase("cli-not-after")));
         }
         Ok((from_ms, to_ms))
     }
@@ -123,7 +122,7 @@ struct SlotArgs {
 }
 
 impl SlotArgs {
-    async fn resolve_slot(&self, cluster: &ClusterCalls, session: &Session) -> Result<Slot, Failure> {
+    async fn resolve_slot(&self, cluster: &ClusterCalls, session: &Session) -> Result<Slot> {
         // Reports a mistyped time before contacting the cluster.
         session.zone.parse(&self.start).and(session.zone.parse(&self.end))?;
         let unit_id = ids::resolve_unit(cluster, &self.unit).await?.to_wire();
@@ -177,7 +176,7 @@ pub(crate) struct StateChangeArgs {
     write: WriteOptions,
 }
 
-pub(crate) async fn run(command: AgendaCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: AgendaCommand, session: &Session) -> Result<Exit> {
     match command {
         AgendaCommand::List(args) => list(args, session).await,
         AgendaCommand::Get(args) => get(args, session).await,
@@ -193,7 +192,7 @@ pub(crate) async fn run(command: AgendaCommand, session: &Session) -> Result<Exi
     }
 }
 
-async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+async fn list(args: ListArgs, session: &Session) -> Result<Exit> {
     args.time_range_ms(&session.zone)?;
     let cluster = session.cluster()?;
     let AgendaFilter { unit, practitioner, room, patient } = args.of.clone();
@@ -246,7 +245,7 @@ async fn load_labels(cluster: &ClusterCalls) -> BTreeMap<Vec<u8>, String> {
     labels
 }
 
-async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+async fn get(args: GetArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let id = parse_appointment_id(&args.appointment)?;
     let (as_of, booking) = cluster.appointment(id, args.content || args.raw).await?;
@@ -260,11 +259,11 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_list(&booking_view(&formatter, as_of.as_ref(), &booking, args.content))
 }
 
-fn parse_appointment_id(text: &str) -> Result<Id, Failure> {
+fn parse_appointment_id(text: &str) -> Result<Id> {
     ids::parse_id(Phrase("appointment"), LabelKind::Appointment, text)
 }
 
-async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
+async fn book(args: BookArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let document = match &args.document {
         Some(path) => input::read_file(path, DOCUMENT_BYTES_MAX)?,
@@ -286,7 +285,7 @@ async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_write_outcome(WriteTarget { action: "agenda.book", object }, &header, written)
 }
 
-async fn move_booking(args: MoveArgs, session: &Session) -> Result<Exit, Failure> {
+async fn move_booking(args: MoveArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let object = parse_appointment_id(&args.appointment)?;
     let slot = args.slot.resolve_slot(&cluster, session).await?;
@@ -307,7 +306,7 @@ async fn change_state(
     state: AppointmentState,
     action: &'static str,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let cluster = session.cluster()?;
     let object = parse_appointment_id(&args.appointment)?;
     let header = session.write_header(&args.write)?;
@@ -339,7 +338,7 @@ impl BookingFormatter<'_> {
             AppointmentState::Cancelled => (Phrase("cancelled"), Tone::Plain),
             AppointmentState::NoShow => (Phrase("no-show"), Tone::Warn),
         };
-        Cell { text: self.lang.localize(word).to_owned(), tone }
+        Cell::phrase(self.lang, word, tone)
     }
 }
 
@@ -388,40 +387,24 @@ fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointment
     sorted.sort_by_cached_key(|booking| {
         booking.slot.as_ref().map(|slot| (slot.start_ms, formatter.names.name_or_id(&slot.practitioner_id)))
     });
-    let rows = sorted.into_iter().map(|booking| {
-        let slot = booking.slot.clone().unwrap_or_default();
-        vec![
-            formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into(),
-            formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into(),
-            formatter.names.name_or_id(&slot.practitioner_id).into(),
-            formatter.names.name_or_id(&slot.room_id).into(),
-            formatter.names.name_or_id(&booking.patient_id).into(),
-            formatter.state_cell(booking),
-            Cell::yes_or_no(formatter.lang, booking.encaixe),
-            ids::format_id(&booking.id).into(),
-            Cell::version(booking.version),
-        ]
-    });
-    Report {
-        kind: "appointment_list",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("appointments", appointments.iter().map(to_json).collect()),
-        table: Table::new(
-            vec![
-                Column::left(Phrase("start")),
-                Column::left(Phrase("end")),
-                Column::left(Phrase("practitioner")),
-                Column::left(Phrase("room")),
-                // An id of 36 characters is for wide tables only.
-                Column { wide: !formatter.names.are_shown_at_terminal(), ..Column::left(Phrase("patient")) },
-                Column::left(Phrase("state")),
-                Column::left(Phrase("encaixe")).only_if_wide(),
-                Column::left(Phrase("id")),
-                Column::number(Phrase("version")),
-            ],
-            rows.collect(),
-        ),
-    }
+    let slot = |booking: &Appointment| booking.slot.clone().unwrap_or_default();
+    let time =
+        |booking: &Appointment, ms| formatter.zone.unit_zone(&slot(booking).unit_id).format_minute(ms, formatter.lang);
+    // An id of 36 characters is for wide tables only.
+    let is_patient_wide = !formatter.names.are_shown_at_terminal();
+    let table = Table::of(&sorted)
+        .left(Phrase("start"), |booking| time(booking, slot(booking).start_ms))
+        .left(Phrase("end"), |booking| time(booking, slot(booking).end_ms))
+        .left(Phrase("practitioner"), |booking| formatter.names.name_or_id(&slot(booking).practitioner_id))
+        .left(Phrase("room"), |booking| formatter.names.name_or_id(&slot(booking).room_id))
+        .column(Column { wide: is_patient_wide, ..Column::left(Phrase("patient")) }, |booking| {
+            formatter.names.name_or_id(&booking.patient_id)
+        })
+        .left(Phrase("state"), |booking| formatter.state_cell(booking))
+        .wide(Phrase("encaixe"), |booking| Cell::yes_or_no(formatter.lang, booking.encaixe))
+        .left(Phrase("id"), |booking| ids::format_id(&booking.id))
+        .number(Phrase("version"), |booking| Cell::version(booking.version));
+    Report::many("appointment_list", "appointments", appointments.iter().map(to_json), table).as_of(as_of)
 }
 
 fn booking_view(
@@ -451,12 +434,7 @@ fn booking_view(
         fields.push((Phrase("document"), document.as_ref().into()));
         item.extend(object! { service: &str = &booking.service, document: &str = &document });
     }
-    Report {
-        kind: "appointment",
-        head: report_as_of_fields(as_of),
-        items: Items::One("appointment", item),
-        table: Table::from_fields(formatter.lang, fields),
-    }
+    Report::one("appointment", "appointment", item, Table::from_fields(formatter.lang, fields)).as_of(as_of)
 }
 
 #[cfg(test)]

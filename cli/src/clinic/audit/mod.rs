@@ -3,9 +3,8 @@
 mod who;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Format, Items, Report, Table, Tone};
+use crate::failure::{Failure, Result};
+use crate::output::{Cell, Column, Format, Report, Table, Tone};
 use crate::session::names::Names;
 use crate::session::{Session, ids};
 use crate::time;
@@ -118,7 +117,7 @@ pub(crate) struct ListArgs {
     actor: Option<Id>,
 }
 
-pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     match command {
         AuditCommand::List(args) => {
@@ -160,7 +159,7 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
             let response = cluster.verify_audit_trail().await?;
             session.out.print_report(&verify_view(session.out.lang, &response))?;
             if response.whole {
-                session.out.print_note(&text!("cli-trail-whole", entries = response.entries));
+                session.note(text!("cli-trail-whole", entries = response.entries));
                 Ok(Exit::Done)
             } else {
                 Err(Failure::AuditTrailBroken { sequence: response.broken_at })
@@ -203,78 +202,47 @@ fn object_name(entry: &AuditEntry, names: &Names) -> String {
 }
 
 fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntry], names: &Names) -> Report {
-    let rows = entries.iter().map(|entry| {
-        let refusal = if entry.refusal == 0 {
-            Cell::from("–")
-        } else {
-            Cell { text: format!("PLT-{:04}", entry.refusal), tone: Tone::Warn }
-        };
-        vec![
-            entry.sequence.to_string().into(),
-            zone.format_minute(entry.at_ms, lang).into(),
-            say!(lang, "audit-key", key = module_name(entry.module())).into(),
-            say!(lang, "audit-action", module = module_name(entry.module()), key = entry.action).into(),
-            say!(lang, "audit-key", key = entry.object_kind).into(),
-            object_name(entry, names).into(),
-            say!(lang, "audit-key", key = entry.role).into(),
-            refusal,
-            ids::format_id(&entry.actor_id).into(),
-            entry.via_node_id.to_string().into(),
-            names.name_or_id(&entry.patient_id).into(),
-            ids::format_id(&entry.request_id).into(),
-            zone.format_minute_if_set(entry.made_ms, lang).into(),
-        ]
-    });
-    Report {
-        kind: "audit_list",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("entries", entries.iter().map(to_json).collect()),
-        table: Table::new(
-            vec![
-                Column::number(Phrase("sequence")),
-                Column::left(Phrase("at")),
-                Column::left(Phrase("module")),
-                Column::left(Phrase("action")),
-                Column::left(Phrase("kind")),
-                Column::left(Phrase("object")),
-                Column::left(Phrase("access-role")),
-                Column::left(Phrase("refusal")),
-                Column::left(Phrase("actor")).only_if_wide(),
-                Column::number(Phrase("node")).only_if_wide(),
-                Column::left(Phrase("patient")).only_if_wide(),
-                Column::left(Phrase("request")).only_if_wide(),
-                Column { wide: entries.iter().all(|entry| entry.made_ms == 0), ..Column::left(Phrase("outbox-made")) },
-            ],
-            rows.collect(),
-        ),
-    }
+    let is_made_wide = entries.iter().all(|entry| entry.made_ms == 0);
+    let table = Table::of(entries)
+        .number(Phrase("sequence"), |entry| entry.sequence.to_string())
+        .left(Phrase("at"), |entry| zone.format_minute(entry.at_ms, lang))
+        .left(Phrase("module"), |entry| say!(lang, "audit-key", key = module_name(entry.module())))
+        .left(Phrase("action"), |entry| {
+            say!(lang, "audit-action", module = module_name(entry.module()), key = entry.action)
+        })
+        .left(Phrase("kind"), |entry| say!(lang, "audit-key", key = entry.object_kind))
+        .left(Phrase("object"), |entry| object_name(entry, names))
+        .left(Phrase("access-role"), |entry| say!(lang, "audit-key", key = entry.role))
+        .left(Phrase("refusal"), |entry| match entry.refusal {
+            0 => Cell::from("–"),
+            code => Cell { text: format!("PLT-{code:04}"), tone: Tone::Warn },
+        })
+        .wide(Phrase("actor"), |entry| ids::format_id(&entry.actor_id))
+        .wide_number(Phrase("node"), |entry| entry.via_node_id.to_string())
+        .wide(Phrase("patient"), |entry| names.name_or_id(&entry.patient_id))
+        .wide(Phrase("request"), |entry| ids::format_id(&entry.request_id))
+        .column(Column { wide: is_made_wide, ..Column::left(Phrase("outbox-made")) }, |entry| {
+            zone.format_minute_if_set(entry.made_ms, lang)
+        });
+    Report::many("audit_list", "entries", entries.iter().map(to_json), table).as_of(as_of)
 }
 
 fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
     let (word, tone) = if response.whole { (Phrase("yes"), Tone::Good) } else { (Phrase("no"), Tone::Bad) };
     let node = response.as_of.as_ref().map_or_else(|| "?".to_owned(), |as_of| as_of.node_id.to_string());
-    Report {
-        kind: "audit_verify",
-        head: report_as_of_fields(response.as_of.as_ref()),
-        items: Items::One(
-            "trail",
-            object! {
-                whole: bool = response.whole,
-                entries: u64 = response.entries,
-                broken_at: Option<u64> = (response.broken_at != 0).then_some(response.broken_at),
-                head: String = ids::hex(&response.head),
-            },
-        ),
-        table: Table::from_fields(
-            lang,
-            vec![
-                (Phrase("whole"), Cell { text: lang.localize(word).to_owned(), tone }),
-                (Phrase("count"), response.entries.to_string().into()),
-                (Phrase("head"), ids::hex(&response.head).into()),
-                (Phrase("node"), node.into()),
-            ],
-        ),
-    }
+    let item = object! {
+        whole: bool = response.whole,
+        entries: u64 = response.entries,
+        broken_at: Option<u64> = (response.broken_at != 0).then_some(response.broken_at),
+        head: String = ids::hex(&response.head),
+    };
+    let fields = vec![
+        (Phrase("whole"), Cell::phrase(lang, word, tone)),
+        (Phrase("count"), response.entries.to_string().into()),
+        (Phrase("head"), ids::hex(&response.head).into()),
+        (Phrase("node"), node.into()),
+    ];
+    Report::one("audit_verify", "trail", item, Table::from_fields(lang, fields)).as_of(response.as_of.as_ref())
 }
 
 #[cfg(test)]

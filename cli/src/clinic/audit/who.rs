@@ -2,8 +2,8 @@
 
 use super::module_name;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::failure::Result;
+use crate::output::{Cell, Column, Report, Table};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
@@ -20,7 +20,7 @@ pub(crate) struct PatientAccessAuditArgs {
     since: Option<String>,
 }
 
-pub(super) async fn run(args: PatientAccessAuditArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: PatientAccessAuditArgs, session: &Session) -> Result<Exit> {
     let since_ms = args.since.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
     let cluster = session.cluster_without_provisional()?;
     let patient_id = ids::resolve_patient(&cluster, &args.patient).await?.to_wire();
@@ -35,7 +35,7 @@ pub(super) async fn run(args: PatientAccessAuditArgs, session: &Session) -> Resu
         .await?;
     crate::session::gaps::warn_of_data_gaps(session, &gaps);
     let has_provisional = accesses.iter().flat_map(|access| &access.entry).any(|entry| entry.made_ms != 0);
-    let (items, rows) = accesses.into_iter().map(|access| access_json_and_row(access, session)).unzip();
+    let (items, rows): (Vec<_>, _) = accesses.into_iter().map(|access| access_json_and_row(access, session)).unzip();
     let columns = [
         Phrase("at"),
         Phrase("name"),
@@ -47,12 +47,8 @@ pub(super) async fn run(args: PatientAccessAuditArgs, session: &Session) -> Resu
         Phrase("refusal"),
     ];
     let made = Column { wide: !has_provisional, ..Column::left(Phrase("outbox-made")) };
-    session.print_list(&Report {
-        kind: "access_list",
-        head: Object::default(),
-        items: Items::Many("accesses", items),
-        table: Table::new(columns.into_iter().map(Column::left).chain([made]).collect(), rows),
-    })
+    let table = Table::new(columns.into_iter().map(Column::left).chain([made]).collect(), rows);
+    session.print_list(&Report::many("access_list", "accesses", items, table))
 }
 
 fn access_json_and_row(access: Access, session: &Session) -> (Object, Vec<Cell>) {

@@ -1,7 +1,7 @@
 //! Commands that change the directory. Ids follow from labels as in `plantao import`, so a later import finds them.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use crate::session::idempotence::Differences;
 use crate::session::options::WriteOptions;
@@ -10,7 +10,6 @@ use crate::time;
 use crate::time::{ZONE_DEFAULT, Zone};
 use clap::Args;
 use plantao_client::WriteConfirmation;
-use plantao_messages::say;
 use plantao_net::id::LabelKind;
 use plantao_net::identity::{Slug, WHOLE_CLUSTER};
 use plantao_proto::public::v1;
@@ -48,7 +47,7 @@ pub(crate) struct ZoneArgs {
     write: WriteOptions,
 }
 
-pub(super) async fn set_unit_zone(args: ZoneArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn set_unit_zone(args: ZoneArgs, session: &Session) -> Result<Exit> {
     let new = Zone::from_name(&args.name)?;
     let cluster = session.cluster()?;
     let unit = ids::resolve_unit(&cluster, &args.unit).await?;
@@ -60,14 +59,14 @@ pub(super) async fn set_unit_zone(args: ZoneArgs, session: &Session) -> Result<E
     let lang = session.out.lang;
     let now_ms = time::now_ms();
     if former.format_minute(now_ms, lang) != new.format_minute(now_ms, lang) {
-        session.print_hint(&say!(lang, "cli-zone-changed", former = former.name()));
+        session.hint(text!("cli-zone-changed", former = former.name()));
     }
     Ok(exit)
 }
 
-pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit> {
     if args.slug.as_str() == WHOLE_CLUSTER {
-        return Err(Failure::BadValue { field: "UNIT", why: Phrase("cli-in-certificates-name-means-all").to_string() });
+        return Err(Failure::bad_value("UNIT", Phrase("cli-in-certificates-name-means-all")));
     }
     let id = ids::parse_id(Phrase("unit"), LabelKind::Unit, args.slug.as_str())?;
     let header = session.write_header(&args.write)?;
@@ -88,12 +87,12 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
     let target = WriteTarget { action: "unit.add", object: id };
     let exit = session.print_directory_addition(Phrase("unit"), &display_name, target, &header, written)?;
     if is_new {
-        session.print_hint(&say!(session.out.lang, "cli-zone-of-new-unit", unit = args.slug));
+        session.hint(text!("cli-zone-of-new-unit", unit = args.slug));
     }
     Ok(exit)
 }
 
-pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> Result<Exit> {
     let AddToUnitArgs { label, unit, name, write } = args;
     let cluster = session.cluster()?;
     let id = ids::parse_id(Phrase("practitioner"), LabelKind::Practitioner, &label)?;
@@ -117,7 +116,7 @@ pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> 
     session.print_directory_addition(Phrase("practitioner"), &display_name, target, &header, written)
 }
 
-pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<Exit> {
     let AddToUnitArgs { label, unit, name, write } = args;
     let cluster = session.cluster()?;
     let id = ids::parse_id(Phrase("room"), LabelKind::Room, &label)?;
@@ -154,7 +153,7 @@ impl<'a> DirectoryEntry<'a> {
 }
 
 /// Whether the cluster has kept an earlier entry with this id, by confirming or by refusing the write.
-fn entry_may_exist(written: &Result<WriteConfirmation, Failure>) -> bool {
+fn entry_may_exist(written: &Result<WriteConfirmation>) -> bool {
     match written {
         Ok(done) => !done.changed,
         Err(failure) => failure.code() == code::ALREADY_EXISTS,
@@ -168,7 +167,7 @@ async fn check_matches_request(
     existing: DirectoryEntry<'_>,
     requested: DirectoryEntry<'_>,
     cluster: &ClusterCalls,
-) -> Result<(), Failure> {
+) -> Result<()> {
     let mut differences = Differences::default();
     differences.add_if_different("--name", existing.name, requested.name);
     if existing.unit_id != requested.unit_id {

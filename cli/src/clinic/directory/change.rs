@@ -1,14 +1,14 @@
 //! Commands that rename and retire units, professionals and rooms.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, WriteTarget, ids};
 use clap::Args;
 use plantao_client::Id;
-use plantao_messages::say;
 use plantao_proto::public::v1::{self, EntryKind};
+use plantao_text::text;
 
 #[derive(Debug, Args)]
 pub(crate) struct RenameArgs {
@@ -30,7 +30,7 @@ pub(crate) struct RetireArgs {
     write: WriteOptions,
 }
 
-pub(super) async fn rename_entry(kind: EntryKind, args: RenameArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn rename_entry(kind: EntryKind, args: RenameArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let id = find_entry_id(&cluster, kind, &args.label).await?;
     let header = session.write_header(&args.write)?;
@@ -47,7 +47,7 @@ pub(super) async fn rename_entry(kind: EntryKind, args: RenameArgs, session: &Se
     )
 }
 
-pub(super) async fn retire_entry(kind: EntryKind, args: RetireArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn retire_entry(kind: EntryKind, args: RetireArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let id = find_entry_id(&cluster, kind, &args.label).await?;
     let header = session.write_header(&args.write)?;
@@ -63,7 +63,7 @@ pub(super) async fn retire_entry(kind: EntryKind, args: RetireArgs, session: &Se
         cluster.retire_entry(&header, request).await,
     )?;
     if kind == EntryKind::Unit && !args.undo && exit == Exit::Done {
-        session.print_hint(&say!(session.out.lang, "change-what-remains"));
+        session.hint(text!("change-what-remains"));
         let items =
             crate::session::leader_todo::fetch_leader_todo(session).await.into_iter().flat_map(|(_, list)| list.items);
         for item in items.filter(|item| item.id.starts_with("retired-")) {
@@ -73,7 +73,7 @@ pub(super) async fn retire_entry(kind: EntryKind, args: RetireArgs, session: &Se
     Ok(exit)
 }
 
-async fn find_entry_id(cluster: &ClusterCalls, kind: EntryKind, text: &str) -> Result<Id, Failure> {
+async fn find_entry_id(cluster: &ClusterCalls, kind: EntryKind, text: &str) -> Result<Id> {
     match kind {
         EntryKind::Practitioner => ids::resolve_practitioner(cluster, text).await,
         EntryKind::Room => ids::resolve_room(cluster, text).await,

@@ -4,9 +4,8 @@ mod add;
 mod change;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Column, Items, Report, Table};
+use crate::failure::Result;
+use crate::output::{Report, Table};
 use crate::session::names::Names;
 use crate::session::{Session, ids};
 use crate::time;
@@ -65,7 +64,7 @@ pub(crate) struct UnitFilter {
 }
 
 /// Runs `plantao unit`.
-pub(crate) async fn run_unit_command(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_unit_command(command: UnitCommand, session: &Session) -> Result<Exit> {
     match command {
         UnitCommand::Add(args) => add::add_unit(args, session).await,
         UnitCommand::Rename(args) => change::rename_entry(EntryKind::Unit, args, session).await,
@@ -85,7 +84,7 @@ pub(crate) async fn run_unit_command(command: UnitCommand, session: &Session) ->
 }
 
 /// Runs `plantao practitioner`.
-pub(crate) async fn run_practitioner_command(command: PractitionerCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_practitioner_command(command: PractitionerCommand, session: &Session) -> Result<Exit> {
     let unit = match command {
         PractitionerCommand::List(UnitFilter { unit }) => unit,
         PractitionerCommand::Rename(args) => return change::rename_entry(EntryKind::Practitioner, args, session).await,
@@ -108,7 +107,7 @@ pub(crate) async fn run_practitioner_command(command: PractitionerCommand, sessi
 }
 
 /// Runs `plantao room`.
-pub(crate) async fn run_room_command(command: RoomCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_room_command(command: RoomCommand, session: &Session) -> Result<Exit> {
     let unit = match command {
         RoomCommand::List(UnitFilter { unit }) => unit,
         RoomCommand::Rename(args) => return change::rename_entry(EntryKind::Room, args, session).await,
@@ -140,30 +139,13 @@ fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> R
     // Time zones get no column, because scripts read the three existing columns as TSV.
     let zones =
         sorted.iter().map(|unit| (&unit.slug, zone.unit_zone(&unit.id))).filter(|(_, own)| own.name() != zone.name());
-    let footer = zones.map(|(slug, own)| format!("{slug}: {}", own.name())).collect();
-    let rows = sorted.into_iter().map(|unit| {
-        vec![
-            unit.slug.as_str().into(),
-            display_name(&unit.name, unit.retired_ms, lang).into(),
-            ids::format_id(&unit.id).into(),
-        ]
-    });
-    Report {
-        kind: "unit_list",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("units", values.collect()),
-        table: Table {
-            footer,
-            ..Table::new(
-                vec![
-                    Column::left(Phrase("slug")),
-                    Column::left(Phrase("name")),
-                    Column::left(Phrase("id")).only_if_wide(),
-                ],
-                rows.collect(),
-            )
-        },
-    }
+    let footer = zones.map(|(slug, own)| format!("{slug}: {}", own.name()));
+    let table = Table::of(&sorted)
+        .left(Phrase("slug"), |unit| &unit.slug)
+        .left(Phrase("name"), |unit| display_name(&unit.name, unit.retired_ms, lang))
+        .wide(Phrase("id"), |unit| ids::format_id(&unit.id))
+        .with_footer(footer);
+    Report::many("unit_list", "units", values, table).as_of(as_of)
 }
 
 fn retired_at(retired_ms: i64) -> Option<String> {
@@ -259,28 +241,12 @@ fn labelled_entries_report(
             natural_sort_key(entry.label),
         )
     });
-    let cells = sorted.into_iter().map(|entry| {
-        vec![
-            entry.label.into(),
-            display_name(entry.name, entry.retired_ms, lang).into(),
-            entry.id.as_str().into(),
-            names.name_or_id(entry.unit_id).into(),
-        ]
-    });
-    Report {
-        kind,
-        head: report_as_of_fields(as_of),
-        items: Items::Many(key, values.collect()),
-        table: Table::new(
-            vec![
-                Column::left(Phrase("label")),
-                Column::left(Phrase("name")),
-                Column::left(Phrase("id")),
-                Column::left(Phrase("unit")).only_if_wide(),
-            ],
-            cells.collect(),
-        ),
-    }
+    let table = Table::of(&sorted)
+        .left(Phrase("label"), |entry| entry.label)
+        .left(Phrase("name"), |entry| display_name(entry.name, entry.retired_ms, lang))
+        .left(Phrase("id"), |entry| &entry.id)
+        .wide(Phrase("unit"), |entry| names.name_or_id(entry.unit_id));
+    Report::many(kind, key, values, table).as_of(as_of)
 }
 
 #[cfg(test)]

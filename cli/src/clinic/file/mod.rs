@@ -7,7 +7,7 @@ pub(super) use put::{DocumentFile, store_document};
 
 use super::image::{TransferProgress, download_failure};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::options::WriteOptions;
 use crate::session::{Session, WriteTarget, ids};
 use clap::{ArgGroup, Args, Subcommand};
@@ -77,7 +77,7 @@ pub(crate) struct WithdrawArgs {
     reason: String,
 }
 
-pub(crate) async fn run(command: FileCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: FileCommand, session: &Session) -> Result<Exit> {
     match command {
         FileCommand::Put(args) => Box::pin(put::run(args, session)).await,
         FileCommand::Get(args) => Box::pin(download_file(args, session)).await,
@@ -101,11 +101,11 @@ pub(crate) async fn run(command: FileCommand, session: &Session) -> Result<Exit,
 }
 
 /// Images and documents share their ids and labels.
-fn file_id(text: &str) -> Result<Id, Failure> {
+fn file_id(text: &str) -> Result<Id> {
     ids::parse_id(Phrase("document"), LabelKind::Image, text)
 }
 
-async fn withdraw_file(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
+async fn withdraw_file(args: WithdrawArgs, session: &Session) -> Result<Exit> {
     let object = file_id(&args.one.file)?;
     let header = session.write_header(&args.one.write)?;
     let request = v1::WithdrawFileRequest { header: None, file_id: object.to_wire(), reason: args.reason };
@@ -113,7 +113,7 @@ async fn withdraw_file(args: WithdrawArgs, session: &Session) -> Result<Exit, Fa
     session.print_write_outcome(WriteTarget { action: "file.withdraw", object }, &header, written)
 }
 
-async fn list_files(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+async fn list_files(args: ListArgs, session: &Session) -> Result<Exit> {
     let calls = session.cluster()?;
     let is_withdrawn_or_removed = args.withdrawn || args.removed;
     let (of, images) = match &args.patient {
@@ -137,7 +137,7 @@ async fn list_files(args: ListArgs, session: &Session) -> Result<Exit, Failure> 
     session.print_list(&view::list_report(session.out.lang, &session.zone, at.as_ref(), &files))
 }
 
-async fn download_file(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+async fn download_file(args: GetArgs, session: &Session) -> Result<Exit> {
     let id = file_id(&args.document)?;
     let out = args.out.as_path();
     let calls = session.cluster()?;
@@ -160,8 +160,7 @@ async fn download_file(args: GetArgs, session: &Session) -> Result<Exit, Failure
 
     // The output path is checked before a download of gigabytes, and again at its end.
     let name = out.file_name().and_then(|name| name.to_str()).filter(|_| !out.is_dir());
-    let name =
-        name.ok_or_else(|| Failure::BadValue { field: "--out", why: Phrase("cli-must-name-file").to_string() })?;
+    let name = name.ok_or_else(|| Failure::bad_value("--out", Phrase("cli-must-name-file")))?;
     if out.exists() && !args.force {
         return Err(Failure::WriteFile { path: out.to_owned(), source: io::ErrorKind::AlreadyExists.into() });
     }

@@ -3,7 +3,7 @@
 use super::{file_id, view};
 use crate::clinic::image::{TransferProgress, outbox_request_id, upload_failure};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
 use clap::{ArgGroup, Args};
@@ -56,7 +56,7 @@ pub(crate) struct DocumentFile {
 }
 
 impl DocumentFile {
-    pub(crate) fn open(path: &Path) -> Result<Self, Failure> {
+    pub(crate) fn open(path: &Path) -> Result<Self> {
         let unreadable = |source| Failure::ReadFile { path: path.to_owned(), source };
         let metadata = fs::metadata(path).map_err(unreadable)?;
         if !metadata.is_file() {
@@ -64,7 +64,7 @@ impl DocumentFile {
             return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
         }
         if !(1..=IMAGE_BYTES_MAX).contains(&metadata.len()) {
-            return Err(Failure::BadValue { field: "FILE", why: Phrase("cli-document-from-1-byte").to_string() });
+            return Err(Failure::bad_value("FILE", Phrase("cli-document-from-1-byte")));
         }
         let source = Arc::new(File::open(path).and_then(FileSource::new).map_err(unreadable)?);
         let changed = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
@@ -92,7 +92,7 @@ impl DocumentFile {
     }
 }
 
-pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit> {
     let kind = match args.kind.as_deref() {
         None if args.consent.is_some() => KIND_CONSENT_FORM,
         // The list shows the kinds in Portuguese, so people type those words.
@@ -103,7 +103,7 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
         Some(kind) => kind,
     };
     if !(1..=64).contains(&kind.len()) || !kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-        return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
+        return Err(Failure::bad_value("--kind", Phrase("cli-1-to-64-letters")));
     }
     let date_ms = args.date.map(|date| session.zone.parse(&date)).transpose()?;
     let explicit_id = args.id.as_deref();
@@ -130,13 +130,12 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
     Ok(outbox_request_id(&committed).map_or(Exit::Done, |request_id| session.print_provisional_notice(request_id)))
 }
 
-async fn fetch_patient_unit(calls: &ClusterCalls, patient: Id) -> Result<Id, Failure> {
+async fn fetch_patient_unit(calls: &ClusterCalls, patient: Id) -> Result<Id> {
     let (_, response) = calls.patient(patient, 0).await?;
-    Id::from_wire(&response.unit_id)
-        .map_err(|_| Failure::BadResponse { why: Phrase("cli-id-missing-in-answer").to_string() })
+    Id::from_wire(&response.unit_id).map_err(|_| Failure::bad_response(Phrase("cli-id-missing-in-answer")))
 }
 
-async fn resolve_consent(calls: &ClusterCalls, patient: Id, text: &str) -> Result<Id, Failure> {
+async fn resolve_consent(calls: &ClusterCalls, patient: Id, text: &str) -> Result<Id> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -152,7 +151,7 @@ pub(crate) async fn store_document(
     mut document: NewDocument,
     explicit_id: Option<Id>,
     timeout: Duration,
-) -> Result<v1::ImageCommitted, Failure> {
+) -> Result<v1::ImageCommitted> {
     let calls = session.cluster()?;
     // With the digest in its intent, an upload that was interrupted cannot be continued with another file.
     let sha256 = images::digest(&file.source).await.map_err(|error| upload_failure(&file.path, error.into()))?;

@@ -1,9 +1,8 @@
 //! Documents as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::clinic::image::{outbox_request_id, status_name};
-use crate::output::json::report_as_of_fields;
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
@@ -75,12 +74,8 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, files: 
         }
         cells
     };
-    Report {
-        kind: "file_list",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("files", files.iter().map(to_json).collect()),
-        table: Table::new(columns, files.iter().map(row).collect()),
-    }
+    let table = Table::new(columns, files.iter().map(row).collect());
+    Report::many("file_list", "files", files.iter().map(to_json), table).as_of(as_of)
 }
 
 pub(super) fn put_report(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report {
@@ -103,22 +98,12 @@ pub(super) fn put_report(lang: Lang, path: &Path, committed: &ImageCommitted) ->
         item.extend(object! { request_id: String = request_id.to_string() });
         fields.push((Phrase("request"), request_id.to_string().into()));
     }
-    Report {
-        kind: "file_put",
-        head: Object::default(),
-        items: Items::One("file", item),
-        table: Table::from_fields(lang, fields),
-    }
+    Report::one("file_put", "file", item, Table::from_fields(lang, fields))
 }
 
 pub(super) fn get_report(lang: Lang, path: &Path, stored: &Image) -> Report {
     let (item, fields) = transfer_fields(lang, path, stored);
-    Report {
-        kind: "file_get",
-        head: Object::default(),
-        items: Items::One("file", item),
-        table: Table::from_fields(lang, fields),
-    }
+    Report::one("file_get", "file", item, Table::from_fields(lang, fields))
 }
 
 fn transfer_fields(lang: Lang, path: &Path, stored: &Image) -> (Object, Vec<(Phrase, Cell)>) {

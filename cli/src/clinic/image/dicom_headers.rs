@@ -1,7 +1,7 @@
 //! Compares the patients that DICOM headers name with each other, and with the patient of the chart.
 
 use super::files::{FileSelection, InputFile};
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use plantao_import::matching::dicom_header::{HeaderMatch, have_different_patient_codes, match_header};
 use plantao_import_read::PatientRef;
 use plantao_proto::public::v1::Demographics;
@@ -11,7 +11,7 @@ const SPELLINGS_MAX: usize = 100;
 
 /// Refuses folders whose files name several patients. On a CD with an index, two different patient codes also count as two
 /// patients.
-pub(super) fn check_one_patient(selection: &FileSelection) -> Result<(), Failure> {
+pub(super) fn check_one_patient(selection: &FileSelection) -> Result<()> {
     let mut people: Vec<(&InputFile, &PatientRef)> = Vec::new();
     for file in selection.files.iter().filter(|file| file.is_in_folder) {
         let Some(who) = file.header.as_ref().filter(|who| people.iter().all(|(_, known)| known != who)) else {
@@ -36,7 +36,7 @@ pub(super) fn check_one_patient(selection: &FileSelection) -> Result<(), Failure
 pub(super) fn check_headers_match_patient<'a>(
     files: &'a [InputFile],
     patient: &Demographics,
-) -> Result<Option<&'a InputFile>, Failure> {
+) -> Result<Option<&'a InputFile>> {
     let mut unconfirmed = None;
     for file in files {
         let Some(header) = &file.header else { continue };

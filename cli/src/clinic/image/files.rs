@@ -1,6 +1,6 @@
 //! Selects the files of a command: the files that it names, and all images below the directories that it names.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use plantao_client::images::{HEAD_BYTES, detect};
 use plantao_import_read::{Moment, PatientRef};
 use plantao_proto::public::v1::MediaType;
@@ -41,7 +41,7 @@ pub(super) struct FileSelection {
     pub(super) indexes: Vec<PathBuf>,
 }
 
-pub(super) fn select_files(paths: &[PathBuf]) -> Result<FileSelection, Failure> {
+pub(super) fn select_files(paths: &[PathBuf]) -> Result<FileSelection> {
     let mut selection = FileSelection::default();
     for path in paths {
         if fs::metadata(path).map_err(read_failure(path))?.is_dir() {
@@ -53,8 +53,7 @@ pub(super) fn select_files(paths: &[PathBuf]) -> Result<FileSelection, Failure> 
         }
     }
     if selection.files.is_empty() && !selection.indexes.is_empty() {
-        let why = Phrase("cli-dicomdir-only-index-of-cd").to_string();
-        return Err(Failure::BadValue { field: "FILE", why });
+        return Err(Failure::bad_value("FILE", Phrase("cli-dicomdir-only-index-of-cd")));
     }
     Ok(selection)
 }
@@ -67,7 +66,7 @@ fn is_dicom_index(path: &Path) -> bool {
     path.file_name().is_some_and(|name| name.eq_ignore_ascii_case("DICOMDIR"))
 }
 
-fn collect_directory_images(directory: &Path, depth: usize, selection: &mut FileSelection) -> Result<(), Failure> {
+fn collect_directory_images(directory: &Path, depth: usize, selection: &mut FileSelection) -> Result<()> {
     let too_much = |what: String| Failure::ReadFile { path: directory.to_owned(), source: io::Error::other(what) };
     if depth > DEPTH_MAX {
         return Err(too_much(text!("cli-directories-nested-more-than-deep", depth_max = DEPTH_MAX).to_string()));
@@ -97,7 +96,7 @@ fn collect_directory_images(directory: &Path, depth: usize, selection: &mut File
     Ok(())
 }
 
-fn inspect_file(path: &Path) -> Result<InputFile, Failure> {
+fn inspect_file(path: &Path) -> Result<InputFile> {
     let metadata = fs::metadata(path).map_err(read_failure(path))?;
     if !metadata.is_file() {
         // A pipe has no size, and cannot be reread after a lost connection.

@@ -7,7 +7,7 @@ mod series;
 pub(crate) mod view;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use crate::session::names::Names;
 use crate::session::options::PatientListOptions;
@@ -20,7 +20,6 @@ use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::images::{
     self, FileSource, NewImage, OverwritePolicy, PutError, PutOptions, ReadError, UploadProgress, first_upload_id,
 };
-use plantao_messages::say;
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1;
 use plantao_text::{Phrase, Text, code, text};
@@ -102,7 +101,7 @@ pub(crate) struct GetArgs {
     force: bool,
 }
 
-pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit> {
     match command {
         ImageCommand::Put(args) => Box::pin(upload_images(args, session)).await,
         ImageCommand::Get(args) => Box::pin(download_images(args, session)).await,
@@ -134,7 +133,7 @@ pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit
     }
 }
 
-fn parse_image_id(text: &str) -> Result<Id, Failure> {
+fn parse_image_id(text: &str) -> Result<Id> {
     ids::parse_id(Phrase("image"), LabelKind::Image, text)
 }
 
@@ -200,7 +199,7 @@ struct SharedImageFields {
     options: PutOptions,
 }
 
-async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
+async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit> {
     let taken = args.taken.as_deref().map(|text| session.zone.parse(text)).transpose()?;
     let visit = args.visit.as_deref().map(|text| ids::parse_id(Phrase("appointment"), LabelKind::Appointment, text));
     let visit = visit.transpose()?;
@@ -209,13 +208,13 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit, Failure
     let remarks = remarks.transpose()?.unwrap_or_default();
     let kind_fits = (1..=64).contains(&args.kind.len()) && args.kind.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if !kind_fits {
-        return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
+        return Err(Failure::bad_value("--kind", Phrase("cli-1-to-64-letters")));
     }
     let selection = select_files(&args.paths)?;
     dicom_headers::check_one_patient(&selection)?;
     let FileSelection { files, skipped, indexes } = selection;
     if id.is_some() && files.len() != 1 {
-        return Err(Failure::BadValue { field: "--id", why: Phrase("cli-works-with-single-file").to_string() });
+        return Err(Failure::bad_value("--id", Phrase("cli-works-with-single-file")));
     }
     let calls = session.cluster()?;
     let patient = ids::resolve_patient(&calls, &args.patient).await?;
@@ -236,7 +235,7 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit, Failure
         check_dicom_patient(&calls, patient, &files, session).await?;
     }
     for index in &indexes {
-        session.print_hint(&say!(session.out.lang, "image-index-left-out", path = index.display()));
+        session.hint(text!("image-index-left-out", path = index.display()));
     }
     let timeout = Duration::from_secs(args.wait);
     let options = PutOptions { stall_timeout: timeout, ..PutOptions::default() };
@@ -283,19 +282,14 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit, Failure
 }
 
 /// Reading the patient is audited, so it happens only if a DICOM header names a patient.
-async fn check_dicom_patient(
-    calls: &ClusterCalls,
-    patient: Id,
-    files: &[InputFile],
-    session: &Session,
-) -> Result<(), Failure> {
+async fn check_dicom_patient(calls: &ClusterCalls, patient: Id, files: &[InputFile], session: &Session) -> Result<()> {
     if files.iter().all(|file| file.header.is_none()) {
         return Ok(());
     }
     let (_, registration) = calls.patient(patient, 0).await?;
     let person = registration.combined.or(registration.demographics).unwrap_or_default();
     if let Some(file) = dicom_headers::check_headers_match_patient(files, &person)? {
-        session.print_hint(&say!(session.out.lang, "image-unconfirmed-patient", path = file.path.display()));
+        session.hint(text!("image-unconfirmed-patient", path = file.path.display()));
     }
     Ok(())
 }
@@ -305,25 +299,21 @@ fn report_uploads(
     skipped: &[PathBuf],
     elapsed: Duration,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let totals = UploadTotals::new(&puts, skipped, elapsed);
     session.out.print_report(&view::put_report(session.out.lang, time::now_ms(), &puts, &totals))?;
     for path in skipped {
-        session.out.print_note(&text!("cli-no-image", path = path.display().to_string()));
+        session.note(text!("cli-no-image", path = path.display().to_string()));
     }
     if totals.provisional > 0 {
-        session.print_hint(&say!(session.out.lang, "outbox-files-saved-provisionally", count = totals.provisional));
+        session.hint(text!("outbox-files-saved-provisionally", count = totals.provisional));
     }
     if totals.failed == 0 && totals.provisional > 0 {
         return Ok(if skipped.is_empty() { Exit::Provisional } else { Exit::Partial });
     }
     if totals.failed == 0 {
-        session.out.print_note(&text!(
-            "cli-images-put",
-            images = totals.put,
-            unchanged = totals.unchanged,
-            rate = plantao_messages::format_decimal(session.out.lang, totals.bytes_per_second() as f64 / 1e6, 1)
-        ));
+        let rate = plantao_messages::format_decimal(session.out.lang, totals.bytes_per_second() as f64 / 1e6, 1);
+        session.note(text!("cli-images-put", images = totals.put, unchanged = totals.unchanged, rate));
         return Ok(if skipped.is_empty() { Exit::Done } else { Exit::Partial });
     }
     if let [UploadResult { result: Err(_), .. }] = puts.as_slice()
@@ -388,7 +378,7 @@ pub(super) fn upload_failure(path: &Path, error: PutError) -> Failure {
     }
 }
 
-async fn download_images(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+async fn download_images(args: GetArgs, session: &Session) -> Result<Exit> {
     let ids = args.images.iter().map(|text| parse_image_id(text)).collect::<Result<Vec<_>, _>>()?;
     let calls = session.cluster()?;
     let cluster = calls.client();
@@ -404,16 +394,13 @@ async fn download_images(args: GetArgs, session: &Session) -> Result<Exit, Failu
     };
     if args.out == Path::new("-") {
         let [id] = ids.as_slice() else {
-            return Err(Failure::BadValue {
-                field: "--out",
-                why: Phrase("cli-standard-output-works-with-single").to_string(),
-            });
+            return Err(Failure::bad_value("--out", Phrase("cli-standard-output-works-with-single")));
         };
         let written = cluster.read_image(request(*id), |piece| session.out.write_unflushed(&piece)).await;
         return match written {
             Ok(header) => {
                 if header.image.as_ref().is_some_and(view::is_for_treatment_only) {
-                    session.print_hint(&say!(session.out.lang, "image-treatment-only"));
+                    session.hint(text!("image-treatment-only"));
                 }
                 // The empty write flushes the output.
                 session.out.write_raw(b"").map(|()| Exit::Done)
@@ -446,7 +433,7 @@ async fn download_images(args: GetArgs, session: &Session) -> Result<Exit, Failu
     bar.clear();
     session.out.print_report(&view::get_report(session.out.lang, &got))?;
     for (id, _) in &without_thumbnail {
-        session.print_hint(&say!(session.out.lang, "image-no-thumbnail", image = id));
+        session.hint(text!("image-no-thumbnail", image = id));
     }
     // The exit code is the same as for a single image.
     without_thumbnail.pop().map_or(Ok(Exit::Done), |(_, error)| Err(error.into()))

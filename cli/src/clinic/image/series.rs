@@ -7,7 +7,7 @@
 //! Earlier versions dated every image by its file. An image that is stored under that date keeps it.
 
 use super::files::InputFile;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::session::calls::ClusterCalls;
 use crate::time::Zone;
 use plantao_client::Id;
@@ -59,12 +59,7 @@ impl ImageDates {
 }
 
 impl<'a> ImageIdAllocator<'a> {
-    pub(super) async fn read(
-        calls: &'a ClusterCalls,
-        patient: Id,
-        kind: &'a str,
-        files: usize,
-    ) -> Result<Self, Failure> {
+    pub(super) async fn read(calls: &'a ClusterCalls, patient: Id, kind: &'a str, files: usize) -> Result<Self> {
         let (_, stored) = calls.images(patient, false).await?;
         let used = stored.iter().filter_map(|image| Id::from_wire(&image.id).ok()).collect();
         let count_max = u32::try_from(stored.len() + files).unwrap_or(u32::MAX);
@@ -77,7 +72,7 @@ impl<'a> ImageIdAllocator<'a> {
         ImageIdAndDate { id, taken_ms: if is_earlier { dates.earlier_ms } else { dates.new_ms } }
     }
 
-    pub(super) async fn assign_id(&mut self, file: &InputFile, dates: ImageDates) -> Result<ImageIdAndDate, Failure> {
+    pub(super) async fn assign_id(&mut self, file: &InputFile, dates: ImageDates) -> Result<ImageIdAndDate> {
         for taken_ms in BTreeSet::from([dates.earlier_ms, dates.new_ms]) {
             if let Some(id) = self.match_stored_image(file, taken_ms).await? {
                 return Ok(ImageIdAndDate { id, taken_ms });
@@ -90,7 +85,7 @@ impl<'a> ImageIdAllocator<'a> {
     }
 
     /// Finds the stored image of this date that has the file's content, and marks it as matched.
-    async fn match_stored_image(&mut self, file: &InputFile, taken_ms: i64) -> Result<Option<Id>, Failure> {
+    async fn match_stored_image(&mut self, file: &InputFile, taken_ms: i64) -> Result<Option<Id>> {
         let key = (taken_ms, file.bytes);
         if !self.unmatched.contains_key(&key) {
             let mut stored_images = Vec::new();

@@ -1,10 +1,10 @@
 //! Images as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::json::report_as_of_fields;
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::ids;
 use crate::session::names::Names;
 use crate::time;
@@ -105,7 +105,7 @@ fn kind_cell(image: &Image, lang: Lang) -> Cell {
 
 fn status_cell(image: &Image, now_ms: i64, lang: Lang) -> Cell {
     if image.provisional {
-        return Cell { text: lang.localize(Phrase("outbox-only-here")).to_owned(), tone: Tone::Warn };
+        return Cell::phrase(lang, Phrase("outbox-only-here"), Tone::Warn);
     }
     let (word, mut tone) = match image.status() {
         ImageStatus::AtRisk => (Phrase("image-at-risk"), Tone::Bad),
@@ -166,36 +166,18 @@ fn to_json(image: &Image, now_ms: i64) -> Object {
 }
 
 pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, now_ms: i64, images: &[Image]) -> Report {
-    let rows = images.iter().map(|image| {
-        vec![
-            zone.format_minute(image.taken_ms, lang).into(),
-            kind_cell(image, lang),
-            mime_type(image.media_type()).into(),
-            format_size(lang, image.bytes).into(),
-            status_cell(image, now_ms, lang),
-            image.copies.to_string().into(),
-            image.sites.to_string().into(),
-            ids::format_id(&image.visit_id).into(),
-            ids::format_id(&image.id).into(),
-        ]
-    });
-    let columns = vec![
-        Column::left(Phrase("taken")),
-        Column::left(Phrase("kind")),
-        Column::left(Phrase("media-type")),
-        Column::number(Phrase("size")),
-        Column::left(Phrase("state")),
-        Column::number(Phrase("copies")),
-        Column::number(Phrase("sites")).only_if_wide(),
-        Column::left(Phrase("visit")).only_if_wide(),
-        Column::left(Phrase("id")),
-    ];
-    Report {
-        kind: "image_list",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("images", images.iter().map(|image| to_json(image, now_ms)).collect()),
-        table: with_restriction_footnote(Table::new(columns, rows.collect()), lang, images.iter()),
-    }
+    let table = Table::of(images)
+        .left(Phrase("taken"), |image| zone.format_minute(image.taken_ms, lang))
+        .left(Phrase("kind"), |image| kind_cell(image, lang))
+        .left(Phrase("media-type"), |image| mime_type(image.media_type()))
+        .number(Phrase("size"), |image| format_size(lang, image.bytes))
+        .left(Phrase("state"), |image| status_cell(image, now_ms, lang))
+        .number(Phrase("copies"), |image| image.copies.to_string())
+        .wide_number(Phrase("sites"), |image| image.sites.to_string())
+        .wide(Phrase("visit"), |image| ids::format_id(&image.visit_id))
+        .left(Phrase("id"), |image| ids::format_id(&image.id));
+    let table = with_restriction_footnote(table.into(), lang, images.iter());
+    Report::many("image_list", "images", images.iter().map(|image| to_json(image, now_ms)), table).as_of(as_of)
 }
 
 pub(super) struct ImageFormatter<'a> {
@@ -237,7 +219,7 @@ pub(super) fn image_report(shown: &ImageFormatter<'_>, as_of: Option<&AsOf>, ima
     ];
     fields.retain(|(_, cell)| !cell.text.is_empty());
     let table = with_restriction_footnote(Table::from_fields(lang, fields), lang, std::iter::once(image));
-    Report { kind: "image", head: report_as_of_fields(as_of), items: Items::One("image", item), table }
+    Report::one("image", "image", item, table).as_of(as_of)
 }
 
 fn upload_json(put: &UploadResult) -> Object {
@@ -291,11 +273,11 @@ pub(super) fn put_report(lang: Lang, now_ms: i64, puts: &[UploadResult], totals:
                 (lang.localize(word).into(), status_cell(&image, now_ms, lang), image.copies.to_string())
             }
             Err(PutError::Waiting { .. }) => {
-                let failed = Cell { text: lang.localize(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
+                let failed = Cell::phrase(lang, Phrase("not-stored"), Tone::Bad);
                 (failed, lang.localize(Phrase("awaits-site")).into(), String::new())
             }
             Err(error) => {
-                let failed = Cell { text: lang.localize(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
+                let failed = Cell::phrase(lang, Phrase("not-stored"), Tone::Bad);
                 (failed, error.code().map(|code| format!("PLT-{code:04}")).unwrap_or_default().into(), String::new())
             }
         };
@@ -332,18 +314,11 @@ pub(super) fn put_report(lang: Lang, now_ms: i64, puts: &[UploadResult], totals:
         Column::left(Phrase("id")),
     ];
     columns.extend((totals.provisional > 0).then_some(Column::left(Phrase("request"))));
-    Report {
-        kind: "image_put",
-        head,
-        items: Items::Many("images", puts.iter().map(upload_json).collect()),
-        table: Table::new(columns, puts.iter().map(row).collect()),
-    }
+    let table = Table::new(columns, puts.iter().map(row).collect());
+    Report::many("image_put", "images", puts.iter().map(upload_json), table).with_head(head)
 }
 
 pub(super) fn get_report(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Report {
-    let rows = files.iter().map(|(id, path, header)| {
-        vec![path.display().to_string().into(), format_size(lang, header.length).into(), id.to_string().into()]
-    });
     let items = files.iter().map(|(id, path, header)| {
         object! {
             id: String = id.to_string(),
@@ -357,33 +332,17 @@ pub(super) fn get_report(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Re
             treatment_only: bool = header.image.as_ref().is_some_and(is_for_treatment_only),
         }
     });
-    let columns = vec![Column::left(Phrase("file")), Column::number(Phrase("size")), Column::left(Phrase("id"))];
+    let table = Table::of(files)
+        .left(Phrase("file"), |(_, path, _)| path.display().to_string())
+        .number(Phrase("size"), |(_, _, header)| format_size(lang, header.length))
+        .left(Phrase("id"), |(id, _, _)| id.to_string());
     let images = files.iter().filter_map(|(_, _, header)| header.image.as_ref());
-    Report {
-        kind: "image_get",
-        head: Object::default(),
-        items: Items::Many("files", items.collect()),
-        table: with_restriction_footnote(Table::new(columns, rows.collect()), lang, images),
-    }
+    Report::many("image_get", "files", items, with_restriction_footnote(table.into(), lang, images))
 }
 
 pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> Report {
     let count =
         |number: u32, tone: Tone| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } };
-    let row = |copy: &ImageCopy| {
-        vec![
-            format!("{} ({})", copy.site, copy.node_id).into(),
-            copy.country.as_str().into(),
-            copy.medium.as_str().into(),
-            Cell::yes_or_no(lang, copy.off_site),
-            Cell::yes_or_no(lang, copy.placed),
-            Cell::yes_or_no(lang, copy.receipt),
-            copy.chunks.to_string().into(),
-            copy.good.to_string().into(),
-            count(copy.bad, Tone::Bad),
-            count(copy.unknown, Tone::Warn),
-        ]
-    };
     let item = |copy: &ImageCopy| {
         object! {
             node_id: u64 = copy.node_id,
@@ -405,28 +364,25 @@ pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageRespons
         whole: bool = answer.whole,
         ..report_as_of_fields(answer.as_of.as_ref()),
     };
-    let mut table = Table::new(
-        vec![
-            Column::left(Phrase("site")),
-            Column::left(Phrase("country")).only_if_wide(),
-            Column::left(Phrase("medium")),
-            Column::left(Phrase("off-site")),
-            Column::left(Phrase("placed")).only_if_wide(),
-            Column::left(Phrase("receipt")).only_if_wide(),
-            Column::number(Phrase("chunks")),
-            Column::number(Phrase("proven")),
-            Column::number(Phrase("damaged")),
-            Column::number(Phrase("not-asked")),
-        ],
-        answer.copies.iter().map(row).collect(),
-    );
+    let mut table: Table = Table::of(&answer.copies)
+        .left(Phrase("site"), |copy| format!("{} ({})", copy.site, copy.node_id))
+        .wide(Phrase("country"), |copy| &copy.country)
+        .left(Phrase("medium"), |copy| &copy.medium)
+        .left(Phrase("off-site"), |copy| Cell::yes_or_no(lang, copy.off_site))
+        .wide(Phrase("placed"), |copy| Cell::yes_or_no(lang, copy.placed))
+        .wide(Phrase("receipt"), |copy| Cell::yes_or_no(lang, copy.receipt))
+        .number(Phrase("chunks"), |copy| copy.chunks.to_string())
+        .number(Phrase("proven"), |copy| copy.good.to_string())
+        .number(Phrase("damaged"), |copy| count(copy.bad, Tone::Bad))
+        .number(Phrase("not-asked"), |copy| count(copy.unknown, Tone::Warn))
+        .into();
     let say = if answer.whole { text!("cli-image-whole") } else { text!("cli-image-not-whole") };
     table.footer.push(lang.say(&say));
-    Report { kind: "image_verify", head, items: Items::Many("copies", answer.copies.iter().map(item).collect()), table }
+    Report::many("image_verify", "copies", answer.copies.iter().map(item), table).with_head(head)
 }
 
 /// Returns the exit code or the failure of `image verify`.
-pub(super) fn verify_exit_code(answer: &VerifyImageResponse) -> Result<Exit, Failure> {
+pub(super) fn verify_exit_code(answer: &VerifyImageResponse) -> Result<Exit> {
     let sum = |count: fn(&ImageCopy) -> u32| answer.copies.iter().map(|copy| u64::from(count(copy))).sum::<u64>();
     let bad = sum(|copy| copy.bad);
     if !answer.whole {

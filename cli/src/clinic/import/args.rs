@@ -1,6 +1,6 @@
 //! The command line of `plantao import`.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::reachability::RequiredPorts;
 use crate::time;
 use clap::{Args, Subcommand, ValueEnum};
@@ -97,10 +97,9 @@ impl ImportArgs {
 }
 
 impl FileArgs {
-    pub(super) fn import_options(&self) -> Result<ImportOptions, Failure> {
+    pub(super) fn import_options(&self) -> Result<ImportOptions> {
         if self.same_person.iter().any(|key| self.other_person.contains(key)) {
-            let why = Phrase("cli-one-patient-cannot-both-same").to_string();
-            return Err(Failure::BadValue { field: "--other-person", why });
+            return Err(Failure::bad_value("--other-person", Phrase("cli-one-patient-cannot-both-same")));
         }
         let same_people = self.same_person.iter().map(|key| (key.clone(), PatientDecision::SamePerson));
         let other_people = self.other_person.iter().map(|key| (key.clone(), PatientDecision::OtherPerson));

@@ -1,6 +1,6 @@
 //! Asks a person at a terminal, for each held patient, whether it is the same person as a patient that the cluster has.
 
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::output::escape::sanitize;
 use crate::output::{Column, Style, Table};
 use crate::session::Session;
@@ -21,7 +21,7 @@ enum PatientMatchAnswer {
 pub(super) fn ask_about_held_patients(
     report: &ImportReport,
     session: &Session,
-) -> Result<BTreeMap<String, PatientDecision>, Failure> {
+) -> Result<BTreeMap<String, PatientDecision>> {
     let out = &session.out;
     let mut decisions = BTreeMap::new();
     // A program that reads JSON expects one document, and a dry run could keep no decision.
@@ -30,13 +30,8 @@ pub(super) fn ask_about_held_patients(
         return Ok(decisions);
     }
     for (index, patient) in report.held.iter().enumerate() {
-        let title = say!(
-            out.lang,
-            "import-held-title",
-            number = index + 1,
-            count = report.held.len(),
-            key = sanitize(&patient.key)
-        );
+        let key = sanitize(&patient.key);
+        let title = say!(out.lang, "import-held-title", number = index + 1, count = report.held.len(), key);
         out.print_stderr(&format!("\n{title}\n{}", comparison_table(patient, out.lang).trim_end()));
         let answer = loop {
             if let Some(answer) = parse_answer(&input::prompt_line(&say!(out.lang, "import-ask-decision"))?, out.lang) {

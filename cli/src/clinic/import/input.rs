@@ -3,7 +3,7 @@
 use super::args::FileArgs;
 use super::failures::{self, ImportObstacle};
 use super::progress::ProgressMeter;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use plantao_import_read::{Corrections, Export, ExportLimits, ExportOptions};
 use std::fs;
@@ -16,11 +16,7 @@ const CORRECTIONS_BYTES_MAX: u64 = 1 << 20;
 const FORMAT_SNIFF_BYTES: u64 = 16 << 10;
 
 /// Reads every file once. A correction that matches nothing is an error, because its column would be silently misread.
-pub(super) async fn open_export(
-    args: &FileArgs,
-    corrections: &Corrections,
-    session: &Session,
-) -> Result<Arc<Export>, Failure> {
+pub(super) async fn open_export(args: &FileArgs, corrections: &Corrections, session: &Session) -> Result<Arc<Export>> {
     let named = args.paths.clone();
     let meter = ProgressMeter::for_first_pass(session);
     let options = ExportOptions { corrections: corrections.clone(), ..ExportOptions::default() };
@@ -29,7 +25,7 @@ pub(super) async fn open_export(
         // If the estimate was too low, the total grows to stay slightly ahead of the progress.
         Export::open(&named, options, &|bytes| meter.set(bytes, total.max(bytes + bytes / 20)))
     });
-    let opened = opened.await.map_err(|error| Failure::Other { why: error_chain(&error) })?;
+    let opened = opened.await.map_err(Failure::other)?;
     let export = opened.map_err(|error| failures::import_failure(error.into(), args, session.out.lang))?;
     let unused = corrections.unused_corrections(export.outlines());
     if !unused.is_empty() {
@@ -39,7 +35,7 @@ pub(super) async fn open_export(
 }
 
 /// Reads the corrections in `--columns`, if that flag is given.
-pub(super) fn read_corrections(args: &FileArgs) -> Result<Corrections, Failure> {
+pub(super) fn read_corrections(args: &FileArgs) -> Result<Corrections> {
     let Some(path) = &args.columns else { return Ok(Corrections::default()) };
     let text = crate::input::read_text_file(path, CORRECTIONS_BYTES_MAX)?;
     Corrections::parse(&text).map_err(|error| failures::corrections_failure(&error, path))

@@ -1,11 +1,10 @@
 //! `plantao import list`: the imports that the cluster has recorded, and the sources that it expects regularly.
 
 use super::args::FileArgs;
-use super::view::count_cell;
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result};
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
 use crate::time;
@@ -18,20 +17,20 @@ use plantao_proto::public::v1::{
     GetSourceRequest, Import, ListImportsRequest, ListImportsResponse, NoteImportRequest, NoteSourceRequest, Page,
     RegularSource, Shortfall,
 };
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::time::SystemTime;
 
 const PAGE_ITEMS: u32 = 500;
 /// More than a century of one import each night.
 pub(super) const IMPORTS_MAX: u32 = 50_000;
 
-pub(super) async fn run(limit: u32, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(limit: u32, session: &Session) -> Result<Exit> {
     let response = fetch_imports(&session.cluster_without_provisional()?, limit.min(IMPORTS_MAX)).await?;
     session.print_list(&import_list_report(session.out.lang, &session.zone, &response))
 }
 
 /// Returns the newest `limit` imports as one response, whose page token is empty if there are no more.
-pub(super) async fn fetch_imports(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse, Failure> {
+pub(super) async fn fetch_imports(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse> {
     let page = |size: u32, token| async move {
         let request = ListImportsRequest { read: Some(calls.read_options()), page: Some(Page { size, token }) };
         calls.client().list_imports(request).await
@@ -50,7 +49,7 @@ pub(super) async fn fetch_imports(calls: &ClusterCalls, limit: u32) -> Result<Li
 }
 
 /// Handles `--every 0` without files: the cluster stops expecting the source.
-pub(super) async fn stop_expecting_source(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn stop_expecting_source(args: &FileArgs, session: &Session) -> Result<Exit> {
     let calls = session.cluster_without_provisional()?;
     let lang = session.out.lang;
     let source = args.source.clone().unwrap_or_default();
@@ -64,7 +63,7 @@ pub(super) async fn stop_expecting_source(args: &FileArgs, session: &Session) ->
         return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-such-source-expected").to_string() });
     }
     if args.dry_run {
-        session.out.print_translated_note(&say!(lang, "import-dry-run"));
+        session.note(text!("import-dry-run"));
         return Ok(Exit::Done);
     }
     let message = say!(lang, "import-source-ended", name = source_name(&source, lang));
@@ -77,8 +76,7 @@ pub(super) async fn stop_expecting_source(args: &FileArgs, session: &Session) ->
         };
         calls.client().note_source(request).await?;
     }
-    let id =
-        Id::new_time_ordered(SystemTime::now()).map_err(|error| Failure::Other { why: error_chain(&error) })?.to_wire();
+    let id = Id::new_time_ordered(SystemTime::now()).map_err(Failure::other)?.to_wire();
     let import = Import { id, source, every_ms: Some(0), is_finished: true, ..Import::default() };
     calls.client().note_import(NoteImportRequest { header: None, import: Some(import) }).await?;
     if session.out.format.is_json() {
@@ -89,33 +87,6 @@ pub(super) async fn stop_expecting_source(args: &FileArgs, session: &Session) ->
 }
 
 pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImportsResponse) -> Report {
-    let columns = vec![
-        Column::left(Phrase("id")),
-        Column::left(Phrase("start")),
-        Column::left(Phrase("import-source")),
-        Column::number(Phrase("new-ones")),
-        Column::number(Phrase("import-updated")),
-        Column::number(Phrase("import-problems-word")),
-        Column::left(Phrase("state")),
-        Column::left(Phrase("author")).only_if_wide(),
-    ];
-    let row = |import: &Import| {
-        let (state, tone) = match import {
-            Import { undone_ms: 1.., .. } => (Phrase("import-undone-word"), Tone::Plain),
-            Import { is_finished: true, .. } => (Phrase("import-finished"), Tone::Plain),
-            _ => (Phrase("import-unfinished"), Tone::Warn),
-        };
-        vec![
-            ids::format_id(&import.id).into(),
-            zone.format_minute(import.begun_ms, lang).into(),
-            import.source.as_str().into(),
-            count_cell(import.created, Tone::Plain),
-            count_cell(import.changed, Tone::Plain),
-            count_cell(import.problems, Tone::Warn),
-            Cell { text: lang.localize(state).to_owned(), tone },
-            import.author_name.as_str().into(),
-        ]
-    };
     let has_more = !response.next_page_token.is_empty();
     let mut footer: Vec<String> = has_more.then(|| say!(lang, "import-more-imports")).into_iter().collect();
     footer.extend(response.sources.iter().map(|source| source_line(source, zone, lang)));
@@ -124,12 +95,24 @@ pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImports
         sources: Vec<Object> = response.sources.iter().map(source_json).collect(),
         ..report_as_of_fields(response.as_of.as_ref()),
     };
-    Report {
-        kind: "import_list",
-        head,
-        items: Items::Many("imports", response.imports.iter().map(import_json).collect()),
-        table: Table { footer, ..Table::new(columns, response.imports.iter().map(row).collect()) },
-    }
+    let table = Table::of(&response.imports)
+        .left(Phrase("id"), |import| ids::format_id(&import.id))
+        .left(Phrase("start"), |import| zone.format_minute(import.begun_ms, lang))
+        .left(Phrase("import-source"), |import| &import.source)
+        .number(Phrase("new-ones"), |import| Cell::count(import.created, Tone::Plain))
+        .number(Phrase("import-updated"), |import| Cell::count(import.changed, Tone::Plain))
+        .number(Phrase("import-problems-word"), |import| Cell::count(import.problems, Tone::Warn))
+        .left(Phrase("state"), |import| {
+            let (state, tone) = match import {
+                Import { undone_ms: 1.., .. } => (Phrase("import-undone-word"), Tone::Plain),
+                Import { is_finished: true, .. } => (Phrase("import-finished"), Tone::Plain),
+                _ => (Phrase("import-unfinished"), Tone::Warn),
+            };
+            Cell::phrase(lang, state, tone)
+        })
+        .wide(Phrase("author"), |import| &import.author_name)
+        .with_footer(footer);
+    Report::many("import_list", "imports", response.imports.iter().map(import_json), table).with_head(head)
 }
 
 pub(super) fn source_name(name: &str, lang: Lang) -> String {

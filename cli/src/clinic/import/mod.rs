@@ -25,35 +25,32 @@ mod words;
 pub(crate) use args::{ImportArgs, reread_subcommands_as_folders};
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use args::{FileArgs, ImportCommand};
 use command_line::CommandLine;
 use plantao_fhir::zone::SourceZone;
 use plantao_import::{ImportReport, Importer};
 use plantao_messages::say;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use progress::ProgressMeter;
 use proofs::ImportChecks;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit> {
     let ImportArgs { command, files } = args;
     match command {
         // `import --dry-run undo ID` must not undo anything.
         Some(_) if files != FileArgs::default() => {
-            Err(Failure::BadValue { field: "import", why: Phrase("cli-list-and-undo-take-their").to_string() })
+            Err(Failure::bad_value("import", Phrase("cli-list-and-undo-take-their")))
         }
         Some(ImportCommand::List { limit }) => list::run(limit, session).await,
         Some(ImportCommand::Undo(args)) => undo::run(args, session).await,
         None if files.paths.is_empty() && files.every == Some(Duration::ZERO) && !files.print_columns => {
             list::stop_expecting_source(&files, session).await
         }
-        None if files.paths.is_empty() => {
-            let why = Phrase("cli-name-files-to-import").to_string();
-            Err(Failure::BadValue { field: "--every", why })
-        }
+        None if files.paths.is_empty() => Err(Failure::bad_value("--every", Phrase("cli-name-files-to-import"))),
         None if files.print_columns => {
             let corrections = input::read_corrections(&files)?;
             let export = input::open_export(&files, &corrections, session).await?;
@@ -64,7 +61,7 @@ pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
     }
 }
 
-async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
+async fn import(args: &FileArgs, session: &Session) -> Result<Exit> {
     let mut options = args.import_options()?;
     // Without the flag, each unit's own zone counts.
     options.zone = session.global.zone.as_deref().and_then(SourceZone::from_iana_name);
@@ -97,7 +94,7 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
         session.out.print_report(&view::import_report(lang, &report, &proofs))?;
         if report.appointments.new > 0 && !report.units_without_zone.is_empty() {
             let units = Vec::from_iter(report.units_without_zone.iter().map(String::as_str)).join(", ");
-            session.print_hint(&say!(lang, "cli-zone-assumed", units));
+            session.hint(text!("cli-zone-assumed", units));
         }
         let lines = match &written {
             Some(Ok(lines)) => lines.clone(),
@@ -120,7 +117,7 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
         if decisions.is_empty() {
             return proofs.exit_code(&report);
         }
-        session.out.print_translated_note(&say!(lang, "import-importing-again", count = decisions.len()));
+        session.note(text!("import-importing-again", count = decisions.len()));
         options.decisions.extend(decisions);
     }
 }

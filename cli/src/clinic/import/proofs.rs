@@ -3,7 +3,7 @@
 
 use super::args::FileArgs;
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use plantao_import::{
     ConflictReport, ImportOptions, ImportReport, Importer, Issue, OnProgress, ReadBackReport,
@@ -30,7 +30,7 @@ impl ImportChecks {
         export: &Arc<Export>,
         calls: &ClusterCalls,
         on_progress: OnProgress<'_>,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self> {
         let cluster = calls.client();
         let mut checks = Self::default();
         if let Some(file) = &args.conflicting {
@@ -47,7 +47,7 @@ impl ImportChecks {
             }
             let importer = Importer::new(&one).with_options(options.clone());
             let reports = Box::pin(importer.read_back(Arc::clone(export), calls.read_options(), on_progress)).await;
-            let [records, images] = reports.map_err(|error| Failure::Other { why: error_chain(&error) })?;
+            let [records, images] = reports.map_err(Failure::other)?;
             checks.read_back.push((address.to_owned(), records));
             if !is_empty(&images) {
                 checks.images_read_back.push((address.to_owned(), images));
@@ -84,7 +84,7 @@ impl ImportChecks {
     }
 
     /// Returns the exit code or the failure of the import command.
-    pub(super) fn exit_code(&self, import: &ImportReport) -> Result<Exit, Failure> {
+    pub(super) fn exit_code(&self, import: &ImportReport) -> Result<Exit> {
         let count: u64 = self.read_back_reports().map(|report| report.different.saturating_add(report.missing)).sum();
         if count > 0 {
             return Err(Failure::ReadBackDiffers { count });

@@ -5,7 +5,7 @@
 
 use super::failures::ImportObstacle;
 use super::words::issue_to_problem;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::escape::sanitize;
 use plantao_import::{ImportReport, Issue, IssueKind, RefusedRow};
 use plantao_import_read::{Export, ExportPosition};
@@ -36,7 +36,7 @@ pub(super) struct RefusedRowsFolder {
 
 impl RefusedRowsFolder {
     /// Creates the folder before the import, so that a wrong path fails before any work is done.
-    pub(super) fn prepare(path: &Path, inputs: &[PathBuf]) -> Result<Self, Failure> {
+    pub(super) fn prepare(path: &Path, inputs: &[PathBuf]) -> Result<Self> {
         let cannot_write = |source| Failure::WriteFile { path: path.to_owned(), source };
         let inputs: Vec<PathBuf> = inputs.iter().filter_map(|input| input.canonicalize().ok()).collect();
         let absolute = std::path::absolute(path).map_err(cannot_write)?;
@@ -49,12 +49,7 @@ impl RefusedRowsFolder {
     }
 
     /// Replaces the earlier output, and returns a sentence about each new file.
-    pub(super) fn replace_output(
-        &self,
-        export: &Export,
-        report: &ImportReport,
-        lang: Lang,
-    ) -> Result<Vec<String>, Failure> {
+    pub(super) fn replace_output(&self, export: &Export, report: &ImportReport, lang: Lang) -> Result<Vec<String>> {
         self.write_files(export, report, lang).map_err(|source| Failure::WriteFile { path: self.path.clone(), source })
     }
 

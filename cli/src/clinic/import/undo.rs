@@ -4,10 +4,9 @@ use super::args::UndoArgs;
 use super::command_line::CommandLine;
 use super::list::{self, IMPORTS_MAX};
 use super::progress::ProgressMeter;
-use super::view::count_cell;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Column, Items, Report, Table, Tone};
+use crate::failure::{Failure, Result};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::{Session, ids};
 use crate::time::Zone;
 use plantao_import::{UndoMode, undo_import};
@@ -15,7 +14,7 @@ use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::{Import, UndoCount, UndoStep};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 
 const IDS_SHOWN: usize = 3;
 const CHANGING_STEPS: [UndoStep; 2] = [UndoStep::Withdrawn, UndoStep::Restored];
@@ -24,7 +23,7 @@ const SKIPPED_STEPS: [UndoStep; 2] = [UndoStep::LeftChanged, UndoStep::LeftRevok
 /// Outcomes in which an item should have been undone, but was not.
 const FAILED_STEPS: [UndoStep; 2] = [UndoStep::LeftTaken, UndoStep::LeftDenied];
 
-pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit> {
     let calls = session.cluster_without_provisional()?;
     let out = &session.out;
     let lang = session.out.lang;
@@ -32,12 +31,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     let (id, import) = choose_import(args.import.as_deref(), &imports)?;
     for earlier in preceding_interrupted_runs(&import, &imports) {
         let command = format!("{} import undo {}", CommandLine::current().program, ids::format_id(&earlier.id));
-        session.print_hint(&say!(
-            lang,
-            "import-interrupted-run-stays",
-            count = earlier.created + earlier.changed,
-            command
-        ));
+        session.hint(text!("import-interrupted-run-stays", count = earlier.created + earlier.changed, command));
     }
     let planned = Box::pin(undo_import(calls.client(), id, UndoMode::Count, &|_| {})).await?;
     let plan = undo_report(lang, &session.zone, &import, &planned, UndoMode::Count);
@@ -56,7 +50,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     if !args.yes {
         session.print_hint(plan.table.render_narrow(lang, out.style).trim_end());
     }
-    session.confirm_yes_or_no(args.yes, &say!(lang, "import-ask-undo", count = changing))?;
+    session.confirm(args.yes, &text!("import-ask-undo", count = changing))?;
 
     let meter = ProgressMeter::for_undo(session);
     let all = planned.iter().map(|counted| counted.count).sum::<u64>();
@@ -64,11 +58,8 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
         Box::pin(undo_import(calls.client(), id, UndoMode::Apply, &|done| meter.set(done, all.max(done)))).await;
     drop(meter);
     let undone = undone.inspect_err(|_| {
-        session.print_hint(&say!(
-            lang,
-            "import-undo-interrupted",
-            command = format!("{} import undo {id}", CommandLine::current().program)
-        ));
+        let command = format!("{} import undo {id}", CommandLine::current().program);
+        session.hint(text!("import-undo-interrupted", command));
     })?;
     // A person who has just seen the same table needs only the last line.
     if args.yes || out.format.is_json() || undone != planned {
@@ -87,7 +78,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
 
 /// Chooses the import to undo. The default is the newest import that changed something, even if it was undone. A repeated
 /// `--last` therefore continues an interrupted undo, and never reaches the previous import.
-fn choose_import(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import), Failure> {
+fn choose_import(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import)> {
     let imports = imports.iter().filter_map(|import| Some((Id::from_wire(&import.id).ok()?, import.clone())));
     let Some(text) = named else {
         // The list is ordered by the importing computers' clocks, but cluster time is more reliable.
@@ -136,7 +127,7 @@ pub(super) fn undo_report(lang: Lang, zone: &Zone, import: &Import, counts: &[Un
         let tone = if FAILED_STEPS.contains(&counted.step()) { Tone::Warn } else { Tone::Plain };
         rows.push(vec![
             say!(lang, "import-item-kind", key = kind).into(),
-            count_cell(counted.count, tone),
+            Cell::count(counted.count, tone),
             say!(lang, "import-undo-step", key = step).into(),
         ]);
         let staying: Vec<String> = counted.ids.iter().map(|id| ids::format_id(id)).collect();
@@ -145,12 +136,8 @@ pub(super) fn undo_report(lang: Lang, zone: &Zone, import: &Import, counts: &[Un
             let more = counted.count.saturating_sub(first.len() as u64);
             let more =
                 if more > 0 { format!(" {}", say!(lang, "import-and-more", count = more)) } else { String::new() };
-            footer.push(say!(
-                lang,
-                "import-staying",
-                kind = say!(lang, "import-item-kind", key = kind),
-                ids = first.join(", ") + &more
-            ));
+            let kind = say!(lang, "import-item-kind", key = kind);
+            footer.push(say!(lang, "import-staying", kind, ids = first.join(", ") + &more));
         }
         items.push(object! {
             item: &str = &kind,
@@ -163,12 +150,9 @@ pub(super) fn undo_report(lang: Lang, zone: &Zone, import: &Import, counts: &[Un
     let source = list::source_name(&import.source, lang);
     let title = say!(lang, "import-undo-title", id, source, at = zone.format_minute(import.begun_ms, lang));
     let columns = vec![Column::left(Phrase("kind")), Column::number(Phrase("count")), Column::left(Phrase("outcome"))];
-    Report {
-        kind: "import_undo",
-        head: object! { import_id: &str = &id, is_applied: bool = matches!(mode, UndoMode::Apply) },
-        items: Items::Many("counts", items),
-        table: Table { title: Some(title), footer, ..Table::new(columns, rows) },
-    }
+    let head = object! { import_id: &str = &id, is_applied: bool = matches!(mode, UndoMode::Apply) };
+    let table = Table::new(columns, rows).with_footer(footer).with_title(title);
+    Report::many("import_undo", "counts", items, table).with_head(head)
 }
 
 #[cfg(test)]

@@ -8,8 +8,8 @@
 
 use super::fetch_outboxes;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::AdminNode;
@@ -52,10 +52,9 @@ enum ImportError {
     Node(Failure),
 }
 
-pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit> {
     let files = find_requests(&args.directory)?;
     let (node, name) = choose_node(session, args.node.as_deref()).await?;
-    let lang = session.out.lang;
     let mut counts = ImportCounts::default();
     let mut stopped = None;
     let bar = session.out.progress_bar(files.len() as u64, "{wide_bar} {pos}/{len} {eta}");
@@ -74,9 +73,9 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
     }
     bar.finish_and_clear();
     // Reports the imported requests before the error that stopped the rest.
-    session.out.print_report(&import_report(lang, &name, &counts))?;
+    session.out.print_report(&import_report(session.out.lang, &name, &counts))?;
     if counts.taken + counts.already_waiting > 0 {
-        session.print_hint(&say!(lang, "outbox-see-delivery", node = name));
+        session.hint(text!("outbox-see-delivery", node = name));
     }
     match stopped {
         Some(failure) => Err(failure),
@@ -86,7 +85,7 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
 }
 
 /// Lists the requests in the directory, or else in its folder `outbox`, oldest first.
-fn find_requests(directory: &Path) -> Result<Vec<PathBuf>, Failure> {
+fn find_requests(directory: &Path) -> Result<Vec<PathBuf>> {
     let mut files =
         list_request_files(directory).map_err(|source| Failure::ReadFile { path: directory.to_owned(), source })?;
     if files.is_empty() {
@@ -118,7 +117,7 @@ fn list_request_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 /// Returns the node with this name, or else the node that can deliver soonest.
-async fn choose_node(session: &Session, name: Option<&str>) -> Result<(AdminNode, String), Failure> {
+async fn choose_node(session: &Session, name: Option<&str>) -> Result<(AdminNode, String)> {
     let rank = |state| match state {
         OutboxState::Ready => 0,
         OutboxState::NoUnit | OutboxState::TurnedOff => 1,
@@ -196,7 +195,7 @@ pub(super) fn import_report(lang: Lang, node: &str, counts: &ImportCounts) -> Re
         table.footer.push(say!(lang, "outbox-not-imported", file = file.display(), why));
     }
     table.footer.extend((!counts.failures.is_empty()).then(|| say!(lang, "outbox-import-incomplete")));
-    Report { kind: "outbox_import", head: Object::default(), items: Items::One("import", item), table }
+    Report::one("outbox_import", "import", item, table)
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ pub(crate) mod samples;
 mod view;
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::session::Session;
 use crate::session::reachability::RequiredPorts;
 use clap::{Args, Subcommand};
@@ -49,7 +49,7 @@ impl OutboxArgs {
     }
 }
 
-pub(crate) async fn run(args: OutboxArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: OutboxArgs, session: &Session) -> Result<Exit> {
     match args.command {
         Some(OutboxCommand::Result { requests }) => results::run(&requests, session).await,
         Some(OutboxCommand::Import(args)) => import::run(args, session).await,
@@ -73,7 +73,7 @@ pub(super) struct NodeResponses {
 }
 
 /// Asks all nodes concurrently. With `only`, returns as soon as that node has answered.
-pub(super) async fn fetch_outboxes(session: &Session, only: Option<&str>) -> Result<NodeResponses, Failure> {
+pub(super) async fn fetch_outboxes(session: &Session, only: Option<&str>) -> Result<NodeResponses> {
     let cluster = session.admin_cluster()?;
     let mut requests: FuturesUnordered<_> =
         cluster.admin_nodes().iter().map(|node| async move { (node, node.outbox().await) }).collect();

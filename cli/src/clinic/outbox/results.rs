@@ -1,19 +1,19 @@
 //! `plantao outbox result`: the results of provisional requests. The exit code lets a script wait for the decision.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Items, Report, StateLabels, Table, Tone};
+use crate::output::{Column, Report, StateLabels, Table, Tone};
 use crate::session::{Session, ids};
 use crate::time;
 use crate::time::Zone;
 use plantao_client::Id;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{RequestResult, ResultState};
 use plantao_text::Phrase;
 
-pub(super) async fn run(requests: &[Id], session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(requests: &[Id], session: &Session) -> Result<Exit> {
     let results = session.cluster()?.accepting_provisional().request_results(requests).await?;
     session.out.print_report(&results_report(session.out.lang, &session.zone, &results))?;
     Ok(exit_code(&results))
@@ -60,37 +60,22 @@ pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult])
             decided: Option<String> = time::rfc3339_if_set(result.decided_ms),
         }
     };
-    let row = |result: &RequestResult| {
-        let StateLabels { phrase: word, tone, .. } = state_labels(result);
-        vec![
-            ids::format_id(&result.request_id).into(),
-            Cell { text: lang.localize(word).to_owned(), tone },
-            version(result).map(|version| version.to_string()).unwrap_or_default().into(),
-            code(result).unwrap_or_default().into(),
-            zone.format_minute_if_set(result.made_ms, lang).into(),
-            zone.format_minute_if_set(result.decided_ms, lang).into(),
-            ids::format_id(&result.pending_id).into(),
-        ]
-    };
     let has = |state: ResultState| results.iter().any(|result| result.state() == state);
-    let columns = vec![
-        Column::left(Phrase("request")),
-        Column::left(Phrase("outcome")),
-        Column::number(Phrase("version")),
-        Column::left(Phrase("refusal")),
-        Column::left(Phrase("outbox-made")),
-        Column::left(Phrase("outbox-decided")).only_if_wide(),
-        Column { wide: !has(ResultState::Pending), ..Column::left(Phrase("outbox-pending")) },
-    ];
-    let mut table = Table::new(columns, results.iter().map(row).collect());
-    table.footer.extend(has(ResultState::Pending).then(|| say!(lang, "outbox-see-item")));
-    table.footer.extend(has(ResultState::Unspecified).then(|| say!(lang, "outbox-unknown-request")));
-    Report {
-        kind: "outbox_result",
-        head: Object::default(),
-        items: Items::Many("results", results.iter().map(item).collect()),
-        table,
-    }
+    let is_pending_wide = !has(ResultState::Pending);
+    let see_item = has(ResultState::Pending).then(|| say!(lang, "outbox-see-item"));
+    let unknown = has(ResultState::Unspecified).then(|| say!(lang, "outbox-unknown-request"));
+    let table = Table::of(results)
+        .left(Phrase("request"), |result| ids::format_id(&result.request_id))
+        .left(Phrase("outcome"), |result| state_labels(result).cell(lang))
+        .number(Phrase("version"), |result| version(result).map(|version| version.to_string()).unwrap_or_default())
+        .left(Phrase("refusal"), |result| code(result).unwrap_or_default())
+        .left(Phrase("outbox-made"), |result| zone.format_minute_if_set(result.made_ms, lang))
+        .wide(Phrase("outbox-decided"), |result| zone.format_minute_if_set(result.decided_ms, lang))
+        .column(Column { wide: is_pending_wide, ..Column::left(Phrase("outbox-pending")) }, |result| {
+            ids::format_id(&result.pending_id)
+        })
+        .with_footer(see_item.into_iter().chain(unknown));
+    Report::many("outbox_result", "results", results.iter().map(item), table)
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Outboxes as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
@@ -32,48 +32,29 @@ impl OutboxFormatter<'_> {
         table.footer.extend((open > 0).then(|| say!(lang, "outbox-open-items", count = open)));
         let silent: Vec<Object> =
             silent.iter().map(|(address, why)| object! { address: &str = address, why: &str = why }).collect();
-        Report {
-            kind: "outbox",
-            head: object! { open_pending: usize = open, silent: Vec<Object> = silent },
-            items: Items::Many("nodes", outboxes.iter().map(to_json).collect()),
-            table,
-        }
+        let head = object! { open_pending: usize = open, silent: Vec<Object> = silent };
+        Report::many("outbox", "nodes", outboxes.iter().map(to_json), table).with_head(head)
     }
 
     fn node_table(&self, outboxes: &[GetOutboxResponse]) -> Table {
-        let row = |outbox: &GetOutboxResponse| {
-            let mirror = match outbox.mirror() {
+        let is_held_files_wide = outboxes.iter().all(|one| one.held_files == 0);
+        Table::of(outboxes)
+            .left(Phrase("outbox-node"), |outbox| &outbox.node_name)
+            .left(Phrase("unit"), |outbox| &outbox.unit)
+            .left(Phrase("state"), |outbox| self.state_cell(outbox))
+            .number(Phrase("outbox-changes"), |outbox| outbox.requests.to_string())
+            .number(Phrase("outbox-files"), |outbox| outbox.files.to_string())
+            .number(Phrase("size"), |outbox| format_size(self.lang, outbox.file_bytes))
+            .left(Phrase("outbox-mirror"), |outbox| match outbox.mirror() {
                 MirrorState::Unspecified => "–".into(),
                 MirrorState::Whole => self.lang.localize(Phrase("state-up-to-date")).into(),
                 MirrorState::Failing => self.phrase_cell(Phrase("failing"), Tone::Warn),
-            };
-            vec![
-                outbox.node_name.as_str().into(),
-                outbox.unit.as_str().into(),
-                self.state_cell(outbox),
-                outbox.requests.to_string().into(),
-                outbox.files.to_string().into(),
-                format_size(self.lang, outbox.file_bytes).into(),
-                mirror,
-                outbox.sign_ins.to_string().into(),
-                outbox.held_files.to_string().into(),
-            ]
-        };
-        let columns = vec![
-            Column::left(Phrase("outbox-node")),
-            Column::left(Phrase("unit")),
-            Column::left(Phrase("state")),
-            Column::number(Phrase("outbox-changes")),
-            Column::number(Phrase("outbox-files")),
-            Column::number(Phrase("size")),
-            Column::left(Phrase("outbox-mirror")),
-            Column::number(Phrase("outbox-sign-ins")).only_if_wide(),
-            Column {
-                wide: outboxes.iter().all(|one| one.held_files == 0),
-                ..Column::number(Phrase("outbox-held-files"))
-            },
-        ];
-        Table::new(columns, outboxes.iter().map(row).collect())
+            })
+            .wide_number(Phrase("outbox-sign-ins"), |outbox| outbox.sign_ins.to_string())
+            .column(Column { wide: is_held_files_wide, ..Column::number(Phrase("outbox-held-files")) }, |outbox| {
+                outbox.held_files.to_string()
+            })
+            .into()
     }
 
     fn entry_table(&self, outboxes: &[GetOutboxResponse]) -> Table {
@@ -91,12 +72,8 @@ impl OutboxFormatter<'_> {
             table.rows.extend(outbox.entries.iter().map(|entry| self.entry_row(&outbox.node_name, entry)));
             let all = [outbox.requests, outbox.files, outbox.sign_ins, outbox.held_files].map(u64::from);
             if all.iter().sum::<u64>() > outbox.entries.len() as u64 {
-                table.footer.push(say!(
-                    self.lang,
-                    "outbox-more-entries",
-                    node = outbox.node_name,
-                    shown = outbox.entries.len()
-                ));
+                let shown = outbox.entries.len();
+                table.footer.push(say!(self.lang, "outbox-more-entries", node = outbox.node_name, shown));
             }
         }
         table
@@ -163,7 +140,7 @@ impl OutboxFormatter<'_> {
     }
 
     fn phrase_cell(&self, word: Phrase, tone: Tone) -> Cell {
-        Cell { text: self.lang.localize(word).to_owned(), tone }
+        Cell::phrase(self.lang, word, tone)
     }
 }
 

@@ -9,7 +9,7 @@ mod view;
 use super::agenda::BookingFormatter;
 use super::outbox;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::calls::{ClusterCalls, WITH_CONTENT, WITHOUT_CONTENT};
 use crate::session::names::{Names, own_role};
 use crate::session::options::WriteOptions;
@@ -21,7 +21,7 @@ use plantao_net::id::{Id, LabelKind};
 use plantao_net::identity::ClientRole;
 use plantao_proto::admin::v1::{OutboxState, PendingSummary};
 use plantao_proto::public::v1::{Pending, ResolvePendingRequest, Slot, Unit};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -86,7 +86,7 @@ impl PendingArgs {
     }
 }
 
-pub(crate) async fn run(args: PendingArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: PendingArgs, session: &Session) -> Result<Exit> {
     match args.command {
         None => list(args.unit.as_deref(), session).await,
         Some(PendingCommand::Show { item }) => show_item(&item, session).await,
@@ -99,7 +99,7 @@ fn uses_admin_plane(session: &Session) -> bool {
     matches!(own_role(session), Some(ClientRole::Operator | ClientRole::Auditor))
 }
 
-async fn list(unit: Option<&str>, session: &Session) -> Result<Exit, Failure> {
+async fn list(unit: Option<&str>, session: &Session) -> Result<Exit> {
     let lang = session.out.lang;
     let is_admin = uses_admin_plane(session);
     let mut items =
@@ -116,7 +116,7 @@ async fn list(unit: Option<&str>, session: &Session) -> Result<Exit, Failure> {
     session.print_list(&report)
 }
 
-async fn list_as_operator(unit: Option<&str>, session: &Session) -> Result<Vec<PendingSummary>, Failure> {
+async fn list_as_operator(unit: Option<&str>, session: &Session) -> Result<Vec<PendingSummary>> {
     let answers = outbox::fetch_outboxes(session, None).await?.answers.into_iter().map(|(_, outbox)| outbox);
     // A node that is cut off may still have items that are closed, or lack new ones.
     let best = answers.min_by_key(|outbox| (outbox.cut_off_since_ms != 0, outbox.state() != OutboxState::Ready));
@@ -132,7 +132,7 @@ async fn list_as_operator(unit: Option<&str>, session: &Session) -> Result<Vec<P
     Ok(best.pending.into_iter().filter(|item| item.unit == slug).collect())
 }
 
-async fn list_as_staff(unit: Option<&str>, session: &Session) -> Result<Vec<PendingSummary>, Failure> {
+async fn list_as_staff(unit: Option<&str>, session: &Session) -> Result<Vec<PendingSummary>> {
     let calls = session.cluster()?;
     let items = calls.pending_items(ids::resolve_optional_unit(&calls, unit).await?).await?;
     let (_, units) = calls.units().await?;
@@ -143,7 +143,7 @@ fn unit_slug(units: &[Unit], id: &[u8]) -> String {
     units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
 }
 
-async fn show_item(text: &str, session: &Session) -> Result<Exit, Failure> {
+async fn show_item(text: &str, session: &Session) -> Result<Exit> {
     let calls = session.cluster()?;
     let item = fetch_open_item(&calls, resolve_item_id(&calls, text).await?, WITH_CONTENT).await?;
     let (_, units) = calls.units().await?;
@@ -156,7 +156,7 @@ async fn show_item(text: &str, session: &Session) -> Result<Exit, Failure> {
     ))
 }
 
-async fn apply_item(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
+async fn apply_item(args: ApplyArgs, session: &Session) -> Result<Exit> {
     let calls = session.cluster()?;
     let (id, seen_count) = args.which.resolve_id_and_count(&calls).await?;
     let request = ResolvePendingRequest {
@@ -171,10 +171,10 @@ async fn apply_item(args: ApplyArgs, session: &Session) -> Result<Exit, Failure>
     session.print_write_outcome(WriteTarget { action: "pending.apply", object: id }, &header, written)
 }
 
-async fn discard_item(which: PendingItemArgs, yes: bool, session: &Session) -> Result<Exit, Failure> {
+async fn discard_item(which: PendingItemArgs, yes: bool, session: &Session) -> Result<Exit> {
     let calls = session.cluster()?;
     let (id, seen_count) = which.resolve_id_and_count(&calls).await?;
-    session.confirm_yes_or_no(yes, &say!(session.out.lang, "outbox-ask-discard", id, count = seen_count))?;
+    session.confirm(yes, &text!("outbox-ask-discard", id, count = seen_count))?;
     let request = ResolvePendingRequest {
         pending_id: id.to_wire(),
         seen_count,
@@ -188,7 +188,7 @@ async fn discard_item(which: PendingItemArgs, yes: bool, session: &Session) -> R
 
 impl PendingItemArgs {
     /// Returns the item's id, and the count that the caller has seen, which defaults to the item's current count.
-    async fn resolve_id_and_count(&self, calls: &ClusterCalls) -> Result<(Id, u32), Failure> {
+    async fn resolve_id_and_count(&self, calls: &ClusterCalls) -> Result<(Id, u32)> {
         let id = resolve_item_id(calls, &self.item).await?;
         match self.seen_count {
             Some(count) => Ok((id, count)),
@@ -199,13 +199,13 @@ impl PendingItemArgs {
 
 impl ApplyArgs {
     /// Returns the item's wanted slot with the flags applied, or `None` if no flag changes the slot.
-    async fn slot_from_flags(&self, calls: &ClusterCalls, id: Id, session: &Session) -> Result<Option<Slot>, Failure> {
+    async fn slot_from_flags(&self, calls: &ClusterCalls, id: Id, session: &Session) -> Result<Option<Slot>> {
         if [&self.start, &self.end, &self.practitioner, &self.room].iter().all(|flag| flag.is_none()) {
             return Ok(None);
         }
         let wanted = fetch_open_item(calls, id, WITH_CONTENT).await?.content.and_then(|content| content.wanted?.slot);
         let Some(mut slot) = wanted else {
-            return Err(Failure::BadValue { field: "ID", why: Phrase("cli-item-no-booking-to-move").to_string() });
+            return Err(Failure::bad_value("ID", Phrase("cli-item-no-booking-to-move")));
         };
         let zone = session.unit_zones(calls).await?.unit_zone(&slot.unit_id);
         if let Some(start) = &self.start {
@@ -226,7 +226,7 @@ impl ApplyArgs {
     }
 }
 
-async fn resolve_item_id(calls: &ClusterCalls, text: &str) -> Result<Id, Failure> {
+async fn resolve_item_id(calls: &ClusterCalls, text: &str) -> Result<Id> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -237,7 +237,7 @@ async fn resolve_item_id(calls: &ClusterCalls, text: &str) -> Result<Id, Failure
     ids::pick_candidate(Phrase("outbox-pending"), LabelKind::Upload, text, &candidates)
 }
 
-async fn fetch_open_item(calls: &ClusterCalls, id: Id, content: bool) -> Result<Pending, Failure> {
+async fn fetch_open_item(calls: &ClusterCalls, id: Id, content: bool) -> Result<Pending> {
     let item = calls.pending_item(id, content).await?;
     item.ok_or_else(|| Failure::NotFoundOnNode { why: Phrase("cli-no-pending-item-with-id").to_string() })
 }

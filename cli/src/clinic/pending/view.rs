@@ -2,7 +2,7 @@
 
 use crate::clinic::agenda::{BookingFormatter, slot_json};
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::output::{Cell, Report, Table};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
@@ -30,28 +30,6 @@ pub(super) fn to_summary(item: &Pending, unit: String) -> PendingSummary {
 }
 
 pub(super) fn list_report(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report {
-    let row = |item: &PendingSummary| {
-        vec![
-            zone.format_minute(item.made_ms, lang).into(),
-            item.unit.as_str().into(),
-            say!(lang, "outbox-key", key = item.topic).into(),
-            item.count.to_string().into(),
-            format_error_code(item.code).unwrap_or_default().into(),
-            ids::format_id(&item.id).into(),
-            zone.format_minute(item.opened_ms, lang).into(),
-            item.node_id.to_string().into(),
-        ]
-    };
-    let columns = vec![
-        Column::left(Phrase("outbox-made")),
-        Column::left(Phrase("unit")),
-        Column::left(Phrase("outbox-topic")),
-        Column::number(Phrase("count")),
-        Column::left(Phrase("refusal")),
-        Column::left(Phrase("id")),
-        Column::left(Phrase("outbox-opened")).only_if_wide(),
-        Column::number(Phrase("outbox-node")).only_if_wide(),
-    ];
     let lost = items.iter().filter(|item| item.topic == "lost");
     let footer = lost.flat_map(|item| {
         let period = format_lost_period(lang, zone, item.made_ms, item.last_made_ms);
@@ -60,12 +38,17 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> 
             format!("  {}", say!(lang, "outbox-how-to-close-loss", id = ids::format_id(&item.id))),
         ]
     });
-    Report {
-        kind: "pending_list",
-        head: Object::default(),
-        items: Items::Many("items", items.iter().map(summary_json).collect()),
-        table: Table { footer: footer.collect(), ..Table::new(columns, items.iter().map(row).collect()) },
-    }
+    let table = Table::of(items)
+        .left(Phrase("outbox-made"), |item| zone.format_minute(item.made_ms, lang))
+        .left(Phrase("unit"), |item| &item.unit)
+        .left(Phrase("outbox-topic"), |item| say!(lang, "outbox-key", key = item.topic))
+        .number(Phrase("count"), |item| item.count.to_string())
+        .left(Phrase("refusal"), |item| format_error_code(item.code).unwrap_or_default())
+        .left(Phrase("id"), |item| ids::format_id(&item.id))
+        .wide(Phrase("outbox-opened"), |item| zone.format_minute(item.opened_ms, lang))
+        .wide_number(Phrase("outbox-node"), |item| item.node_id.to_string())
+        .with_footer(footer);
+    Report::many("pending_list", "items", items.iter().map(summary_json), table)
 }
 
 /// `formatter.zone` must be the time zone of the item's unit.
@@ -88,12 +71,8 @@ pub(super) fn item_report(formatter: &BookingFormatter<'_>, item: &Pending, unit
         content: Option<Object> = item.content.as_ref().map(content_json),
         ..summary_json(&summary),
     };
-    Report {
-        kind: "pending",
-        head: Object::default(),
-        items: Items::One("item", value),
-        table: Table { footer: advice_lines(formatter, item), ..Table::from_fields(lang, fields.collect()) },
-    }
+    let table = Table::from_fields(lang, fields.collect()).with_footer(advice_lines(formatter, item));
+    Report::one("pending", "item", value, table)
 }
 
 fn format_error_code(number: u32) -> Option<String> {

@@ -3,7 +3,7 @@
 mod view;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use crate::session::idempotence::{CHANGED, Differences, UNCHANGED};
 use crate::session::{Session, gaps, ids};
@@ -95,7 +95,7 @@ pub(crate) struct ChangeArgs {
     no_practitioner: bool,
 }
 
-pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exit> {
     let calls = session.cluster()?;
     let invited = |InvitedPerson { person, token }| (vec![person], Some(token));
     let (shown, token) = match command {
@@ -111,7 +111,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 let has_no_password = matches!(existing.state(), PersonState::Invited | PersonState::Unconfirmed);
                 session.report_change(view::people_report(&[existing], None, &calls, session).await, UNCHANGED)?;
                 if has_no_password {
-                    session.print_hint(&say!(session.out.lang, "install-link-was-shown", login = who.login));
+                    session.hint(text!("install-link-was-shown", login = who.login));
                 }
                 return Ok(Exit::Done);
             }
@@ -168,15 +168,15 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
 async fn warn_of_exposed_tokens(calls: &ClusterCalls, session: &Session) {
     let listed = calls.client().list_programs(ListProgramsRequest { read: Some(calls.read_options()) }).await;
     for program in listed.unwrap_or_default().programs.into_iter().filter(|program| program.needs_new_secret) {
-        session.print_hint(&say!(session.out.lang, "cli-needs-new-secret", program = program.name));
+        session.hint(text!("cli-needs-new-secret", program = program.name));
     }
 }
 
-async fn list_people(calls: &ClusterCalls) -> Result<Vec<Person>, Failure> {
+async fn list_people(calls: &ClusterCalls) -> Result<Vec<Person>> {
     Ok(calls.client().list_people(ListPeopleRequest { read: Some(calls.read_options()) }).await?.people)
 }
 
-async fn resolve_duties(calls: &ClusterCalls, roles: &[ClientRole], units: &[String]) -> Result<Duties, Failure> {
+async fn resolve_duties(calls: &ClusterCalls, roles: &[ClientRole], units: &[String]) -> Result<Duties> {
     let mut duties = Duties { roles: roles.iter().map(ClientRole::to_string).collect(), unit_ids: Vec::new() };
     for unit in units {
         duties.unit_ids.push(ids::resolve_unit(calls, unit).await?.to_wire());
@@ -190,7 +190,7 @@ async fn check_matches_invitation(
     name: &str,
     requested: &Duties,
     calls: &ClusterCalls,
-) -> Result<(), Failure> {
+) -> Result<()> {
     let (_, units) = calls.units().await?;
     let mut differences = Differences::default();
     let listed = |names: BTreeSet<&str>| Vec::from_iter(names).join(",");
@@ -203,13 +203,13 @@ async fn check_matches_invitation(
     differences.ensure_none(text!("install-change-person", login = existing.login))
 }
 
-async fn change_person(args: ChangeArgs, calls: &ClusterCalls) -> Result<AmendedPerson, Failure> {
+async fn change_person(args: ChangeArgs, calls: &ClusterCalls) -> Result<AmendedPerson> {
     let person = args.who.find_person(calls).await?;
     let mut request = AmendPersonRequest { without_practitioner: args.no_practitioner, ..Default::default() };
     if let Some(name) = args.name {
         // On the wire an empty name means "unchanged", which would be a silent success here.
         if name.is_empty() {
-            return Err(Failure::BadValue { field: "--name", why: Phrase("service-must-not-empty").to_string() });
+            return Err(Failure::bad_value("--name", Phrase("service-must-not-empty")));
         }
         request.name = name;
     }
@@ -229,22 +229,18 @@ async fn change_person(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended
 }
 
 impl Login {
-    async fn find_person(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
+    async fn find_person(&self, calls: &ClusterCalls) -> Result<Person> {
         let person = list_people(calls).await?.into_iter().find(|one| one.login.eq_ignore_ascii_case(&self.login));
         person
             .filter(|one| Id::from_wire(&one.id).is_ok())
             .ok_or_else(|| Failure::NotFoundOnNode { why: Phrase("cli-person-not-known").to_string() })
     }
 
-    async fn find_id(&self, calls: &ClusterCalls) -> Result<Id, Failure> {
+    async fn find_id(&self, calls: &ClusterCalls) -> Result<Id> {
         Ok(Id::from_wire(&self.find_person(calls).await?.id).expect("`find_person` has checked the id"))
     }
 
-    async fn send_change(
-        &self,
-        calls: &ClusterCalls,
-        change: PersonChange,
-    ) -> Result<(Person, WriteConfirmation), Failure> {
+    async fn send_change(&self, calls: &ClusterCalls, change: PersonChange) -> Result<(Person, WriteConfirmation)> {
         let person_id = self.find_person(calls).await?.id;
         let request = ManagePersonRequest { person_id, change: change.into(), ..Default::default() };
         let written = calls.client().manage_person(request).await?;
@@ -252,7 +248,7 @@ impl Login {
     }
 
     /// If an invitation and a change of roles both wait, each needs a call of its own.
-    async fn confirm(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
+    async fn confirm(&self, calls: &ClusterCalls) -> Result<Person> {
         let person = self.find_person(calls).await?;
         if person.proposed.is_none() || person.state() == PersonState::Unconfirmed {
             return self.send_change(calls, PersonChange::Confirm).await.map(|(person, _)| person);
@@ -263,7 +259,7 @@ impl Login {
         self.find_person(calls).await
     }
 
-    async fn decline(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
+    async fn decline(&self, calls: &ClusterCalls) -> Result<Person> {
         let person = self.find_person(calls).await?;
         if person.proposed.is_none() {
             return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-change-of-roles").to_string() });

@@ -1,7 +1,7 @@
 //! The list of people, and the sentences below it.
 
 use crate::clinic::directory::former_names;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::output::{Cell, Column, Report, Table};
 use crate::session::calls::ClusterCalls;
 use crate::session::web_app_addresses::WebAppAddress;
 use crate::session::{Session, ids, web_app_addresses};
@@ -42,12 +42,9 @@ pub(super) async fn people_report(
     let columns = [Phrase("name"), Phrase("identity"), Phrase("access-role"), Phrase("unit"), Phrase("state")]
         .map(Column::left)
         .into();
-    Report {
-        kind: "person_list",
-        head: object! { link: Option<String> = link },
-        items: Items::Many("people", people.iter().map(|one| words.person_json(one)).collect()),
-        table: Table { footer, ..Table::new(columns, people.iter().map(|one| words.row(one)).collect()) },
-    }
+    let items = people.iter().map(|one| words.person_json(one));
+    let table = Table::new(columns, people.iter().map(|one| words.row(one)).collect()).with_footer(footer);
+    Report::many("person_list", "people", items, table).with_head(object! { link: Option<String> = link })
 }
 
 struct PersonFormatter {
@@ -108,25 +105,16 @@ impl PersonFormatter {
             lines.push(say!(lang, "cli-needs-authenticator"));
         }
         if !person.former_names.is_empty() {
-            lines.push(say!(
-                lang,
-                "cli-former-names",
-                login = person.login,
-                names = former_names(&person.former_names).join(", ")
-            ));
+            let names = former_names(&person.former_names).join(", ");
+            lines.push(say!(lang, "cli-former-names", login = person.login, names));
         }
         lines
     }
 
     fn describe_proposed_duties(&self, person: &Person) -> Option<String> {
         let duties = person.proposed.as_ref()?;
-        Some(say!(
-            self.lang,
-            "cli-proposed",
-            login = person.login,
-            roles = self.format_roles(&duties.roles),
-            units = self.unit_names(&duties.unit_ids)
-        ))
+        let units = self.unit_names(&duties.unit_ids);
+        Some(say!(self.lang, "cli-proposed", login = person.login, roles = self.format_roles(&duties.roles), units))
     }
 
     fn format_roles(&self, roles: &[String]) -> String {

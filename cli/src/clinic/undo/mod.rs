@@ -11,13 +11,12 @@ pub(crate) mod view;
 use crate::clinic::agenda;
 use crate::clinic::agenda::BookingFormatter;
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result};
 use crate::output::Format;
 use crate::session::names::Names;
 use crate::session::{Session, context, ids};
 use crate::time::Zone;
 use clap::{Args, Subcommand};
-use plantao_messages::say;
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
 use plantao_text::{code, text};
@@ -53,28 +52,23 @@ fn parse_plan_number(text: &str) -> Result<String, &'static str> {
     if is_valid { Ok(text.to_lowercase()) } else { Err("8 to 64 hexadecimal digits") }
 }
 
-pub(crate) async fn run(command: UndoCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: UndoCommand, session: &Session) -> Result<Exit> {
     let result = match command {
         UndoCommand::Plan(args) => plan(&args, session).await,
         UndoCommand::Apply(args) => apply(args, session).await,
     };
     if matches!(result, Err(Failure::Denied { .. })) && !session.out.format.is_json() {
-        session.out.print_translated_note(&say!(session.out.lang, "cli-undo-needs-certificate"));
+        session.note(text!("cli-undo-needs-certificate"));
     }
     result
 }
 
-async fn plan(args: &ScopeArgs, session: &Session) -> Result<Exit, Failure> {
+async fn plan(args: &ScopeArgs, session: &Session) -> Result<Exit> {
     let (shown, zones, names) = fetch_plan(args, session).await?;
-    session.out.print_report(&shown.plan_report(&BookingFormatter {
-        lang: session.out.lang,
-        zone: &zones,
-        names: &names,
-    }))?;
-    Ok(Exit::Done)
+    session.print_result(&shown.plan_report(&BookingFormatter { lang: session.out.lang, zone: &zones, names: &names }))
 }
 
-async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
+async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit> {
     let (shown, zones, names) = fetch_plan(&args.scope, session).await?;
     let formatter = BookingFormatter { lang: session.out.lang, zone: &zones, names: &names };
     let digest = ids::hex(&shown.plan.summary.plan_digest);
@@ -102,7 +96,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
         scope: Some(shown.scope.scope.clone()),
         at_ms: shown.scope.at_ms,
         reason: args.reason,
-        restore_id: Id::random().map_err(|error| Failure::Other { why: error_chain(&error) })?.to_wire(),
+        restore_id: Id::random().map_err(Failure::other)?.to_wire(),
         // With `--yes` and no `--plan`, the user wants the scope restored even if the plan has just changed.
         plan_digest: if args.yes && args.plan.is_none() {
             Default::default()
@@ -123,7 +117,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
 }
 
 /// Asks for a plan, for the zones of the units, and for the names of professionals and rooms.
-async fn fetch_plan(args: &ScopeArgs, session: &Session) -> Result<(UndoPlan, Zone, Names), Failure> {
+async fn fetch_plan(args: &ScopeArgs, session: &Session) -> Result<(UndoPlan, Zone, Names)> {
     let cluster = session.cluster_without_provisional()?;
     args.check_times(&session.zone)?;
     let zones = session.unit_zones(&cluster).await?;

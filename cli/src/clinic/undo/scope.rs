@@ -1,6 +1,6 @@
 //! The scope of an undo, as people type it on the command line.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use crate::session::ids;
 use crate::session::options::GlobalOptions;
@@ -68,13 +68,13 @@ impl ScopeArgs {
     }
 
     /// Refuses a mistyped time before contacting the cluster.
-    pub(super) fn check_times(&self, zone: &Zone) -> Result<(), Failure> {
+    pub(super) fn check_times(&self, zone: &Zone) -> Result<()> {
         self.of.day.as_deref().map(|day| zone.parse_day_range(day)).transpose()?;
         zone.parse(self.time_argument()).map(drop)
     }
 
     /// Has the cluster resolve the names, and parses the times in the time zone of the unit that the names belong to.
-    pub(super) async fn resolve(&self, cluster: &ClusterCalls, zones: &Zone) -> Result<ResolvedScope, Failure> {
+    pub(super) async fn resolve(&self, cluster: &ClusterCalls, zones: &Zone) -> Result<ResolvedScope> {
         let mut scope = self.resolve_object_scope(cluster).await?;
         let name = self.of.changed_by.as_deref();
         let request =
@@ -101,7 +101,7 @@ impl ScopeArgs {
     }
 
     /// The scope without its day and its author.
-    async fn resolve_object_scope(&self, cluster: &ClusterCalls) -> Result<RestoreScope, Failure> {
+    async fn resolve_object_scope(&self, cluster: &ClusterCalls) -> Result<RestoreScope> {
         let filter = &self.of;
         let direct = |what, kind, text: &Option<String>| match text {
             Some(text) => ids::parse_id(what, kind, text).map(Id::to_wire),

@@ -105,7 +105,7 @@ impl UndoPlan {
     /// The table before a confirmation: the whole plan, or only its summary.
     pub(super) fn confirmation_table(&self, formatter: &BookingFormatter<'_>, whole: bool) -> Table {
         let footer = self.describe_planned_changes(formatter.lang);
-        if whole { Table { footer, ..self.items_table(formatter) } } else { self.summary_table(formatter.lang, footer) }
+        if whole { self.items_table(formatter).with_footer(footer) } else { self.summary_table(formatter.lang, footer) }
     }
 
     /// The report of `undo apply`.
@@ -175,11 +175,8 @@ impl UndoPlan {
     /// Returns the title: the time that is restored, in the time zone in which it was parsed.
     fn title(&self, lang: Lang) -> String {
         let ResolvedScope { zone, at_ms, .. } = &self.scope;
-        say!(
-            lang,
-            "undo-title",
-            at = format!("{}, {}", zone.format_minute(*at_ms, lang), zone.name_with_abbreviation(*at_ms))
-        )
+        let at = format!("{}, {}", zone.format_minute(*at_ms, lang), zone.name_with_abbreviation(*at_ms));
+        say!(lang, "undo-title", at)
     }
 
     /// The table of a plan without items. It still shows the time, because a wrong time zone is one reason to find nothing.
@@ -219,7 +216,7 @@ impl UndoPlan {
         };
         let table = match self.plan.items.as_slice() {
             [] => self.summary_table(formatter.lang, footer),
-            _ => Table { footer, ..self.items_table(formatter) },
+            _ => self.items_table(formatter).with_footer(footer),
         };
         let items = Items::Many("items", self.plan.items.iter().map(to_json).collect());
         Report { kind, head, items, table }
@@ -255,7 +252,7 @@ impl UndoPlan {
             Column::left(Phrase("id")).only_if_wide(),
         ];
         let title = self.title(formatter.lang);
-        Table { title: Some(title), ..Table::new(columns, to_do.into_iter().chain(stays).map(row).collect()) }
+        Table::new(columns, to_do.into_iter().chain(stays).map(row).collect()).with_title(title)
     }
 }
 

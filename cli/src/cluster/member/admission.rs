@@ -10,7 +10,7 @@ use super::catch_up;
 use super::catch_up::{POLL_INTERVAL, next_node_gets_vote};
 use crate::certificates::ca::start_certificate_lease;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::idempotence::Differences;
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{Session, country};
@@ -59,7 +59,7 @@ impl NodeAdmission<'_> {
         &self,
         mut request: AcceptApplicantRequest,
         host: Option<&AdminNode>,
-    ) -> Result<(u64, ApplyResponse), Failure> {
+    ) -> Result<(u64, ApplyResponse)> {
         // A request that the CA cannot sign must not use up a node id.
         let applicant = request.applicant.clone().unwrap_or_default();
         let wanted = self.certificate_requests(&applicant, 1)?;
@@ -80,7 +80,7 @@ impl NodeAdmission<'_> {
         &self,
         request: &mut AcceptApplicantRequest,
         host: Option<&AdminNode>,
-    ) -> Result<v1::AcceptApplicantResponse, Failure> {
+    ) -> Result<v1::AcceptApplicantResponse> {
         let (leader, members) = leader_and_members(&self.session.admin_cluster()?).await?;
         let host = host.unwrap_or(&leader);
         let interrupted = match request.node_id {
@@ -112,7 +112,7 @@ impl NodeAdmission<'_> {
         &self,
         members: &'a GetMembersResponse,
         applicant: &Applicant,
-    ) -> Result<Option<&'a NodeStanding>, Failure> {
+    ) -> Result<Option<&'a NodeStanding>> {
         let Some(node) = catch_up::find_member_by_name(members, self.name.as_str()) else { return Ok(None) };
         let is_free = self.never_had_certificate(node, members, applicant).await?;
         match &self.join_kind {
@@ -131,7 +131,7 @@ impl NodeAdmission<'_> {
         node: &NodeStanding,
         members: &GetMembersResponse,
         applicant: &Applicant,
-    ) -> Result<bool, Failure> {
+    ) -> Result<bool> {
         let identity = Identity::Node { cluster: self.ca.cluster().clone(), id: node.node_id }.to_string();
         // An interrupted run may have signed the applicant's key, and not have started the lease.
         let ending = serial_suffix_for_csr(&applicant.request_pem);
@@ -151,7 +151,7 @@ impl NodeAdmission<'_> {
         Ok(known.into_iter().filter_map(|known| known.certificate).all(|known| known.identity != identity))
     }
 
-    async fn create_token(&self, leader: &AdminNode, members: &GetMembersResponse) -> Result<String, Failure> {
+    async fn create_token(&self, leader: &AdminNode, members: &GetMembersResponse) -> Result<String> {
         let token = match &self.join_kind {
             JoinKind::New { keyed } => {
                 let request =
@@ -168,7 +168,7 @@ impl NodeAdmission<'_> {
     }
 
     /// Describes the node's certificate and, for a unit, that of its web app, each with the request for its key.
-    fn certificate_requests<'a>(&self, applicant: &'a Applicant, id: u64) -> Result<Vec<(&'a str, LeafSpec)>, Failure> {
+    fn certificate_requests<'a>(&self, applicant: &'a Applicant, id: u64) -> Result<Vec<(&'a str, LeafSpec)>> {
         let cluster = self.ca.cluster();
         let names = applicant.hosts.iter().map(|host| host.parse()).collect::<Result<_, _>>()?;
         let node = LeafSpec {
@@ -181,12 +181,7 @@ impl NodeAdmission<'_> {
     }
 
     /// Adds the certificates to the answer.
-    pub(super) fn sign_certificates(
-        &self,
-        applicant: &Applicant,
-        id: u64,
-        answer: &mut ApplyResponse,
-    ) -> Result<(), Failure> {
+    pub(super) fn sign_certificates(&self, applicant: &Applicant, id: u64, answer: &mut ApplyResponse) -> Result<()> {
         let fields = [&mut answer.certificate_pem, &mut answer.page_certificate_pem];
         for (field, (pem, wanted)) in fields.into_iter().zip(self.certificate_requests(applicant, id)?) {
             *field = self.ca.sign_request(pem, &wanted, SystemTime::now())?.certificate_pem;
@@ -200,7 +195,7 @@ impl NodeAdmission<'_> {
         applicant: &Applicant,
         id: u64,
         answer: &ApplyResponse,
-    ) -> Result<bool, Failure> {
+    ) -> Result<bool> {
         let mut retry = OutageRetry::new(self.session);
         loop {
             match self.try_record_country_and_leases(applicant, id, answer).await {
@@ -215,7 +210,7 @@ impl NodeAdmission<'_> {
         applicant: &Applicant,
         id: u64,
         answer: &ApplyResponse,
-    ) -> Result<bool, Failure> {
+    ) -> Result<bool> {
         let cluster = self.session.admin_cluster()?;
         let mut missing = Vec::new();
         for pem in [&answer.certificate_pem, &answer.page_certificate_pem] {
@@ -237,7 +232,7 @@ impl NodeAdmission<'_> {
 }
 
 /// A node of 0.4.0 admits only the applicant of an open invitation, with a new token.
-async fn refuse_unsupported_node_version(node: &AdminNode) -> Result<(), Failure> {
+async fn refuse_unsupported_node_version(node: &AdminNode) -> Result<()> {
     let v1::GetStatusResponse { node_name, version, .. } = node.get_status().await?;
     if !version.starts_with("0.4.") {
         return Ok(());
@@ -258,7 +253,7 @@ impl OutageRetry {
     }
 
     /// Waits, or returns the failure if it is final. After an outage, a refusal may only mean that an earlier attempt succeeded.
-    async fn wait_or_fail(&mut self, failure: Failure) -> Result<(), Failure> {
+    async fn wait_or_fail(&mut self, failure: Failure) -> Result<()> {
         let is_outage = matches!(failure.exit(), Exit::NoLeader | Exit::Connect | Exit::Unknown);
         if Instant::now() >= self.until || !(is_outage || self.has_waited && failure.exit() == Exit::Denied) {
             return Err(failure);

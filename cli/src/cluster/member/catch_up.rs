@@ -1,14 +1,14 @@
 //! The end of `member add`: waits until the new node has caught up, and chooses the voters. A repeated command does the same.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{Session, context};
 use plantao_client::AdminNode;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::say;
 use plantao_proto::admin::v1::{self, GetMembersResponse, NodeStanding, Standing};
 use plantao_text::text;
@@ -28,13 +28,13 @@ pub(super) fn find_member_by_name<'a>(members: &'a GetMembersResponse, name: &st
 }
 
 /// Finishes `member add` for a node that has joined earlier.
-pub(super) async fn resume_member_add(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn resume_member_add(node: &NodeStanding, session: &Session) -> Result<Exit> {
     let name = node.name.as_str();
     let (leader, members) = wait_for_existing_member(node, session).await?;
     // A learner that an operator or the leader has demoted stays one.
     let (members, has_promoted) =
         promote_needed_voters(node.node_id, name, leader, members, |learner| learner.decided_ms == 0, session).await?;
-    session.out.print_translated_note(&say!(session.out.lang, "install-is-member", name, node = node.node_id));
+    session.note(text!("install-is-member", name, node = node.node_id));
     session.report_change(report(node.node_id, &members), has_promoted)?;
     wait_for_root_key(|unit| unit == name, session).await
 }
@@ -47,7 +47,7 @@ pub(super) async fn promote_needed_voters(
     members: GetMembersResponse,
     eligible: fn(&NodeStanding) -> bool,
     session: &Session,
-) -> Result<(GetMembersResponse, bool), Failure> {
+) -> Result<(GetMembersResponse, bool)> {
     let lacking = voter_count_for(current_members(&members).count()).saturating_sub(planned_voter_count(&members));
     let is_ready =
         |node: &&NodeStanding| node.standing() == Standing::Learner && is_reachable(&members, node) && eligible(node);
@@ -66,7 +66,7 @@ pub(super) async fn wait_until_caught_up(
     id: u64,
     name: &str,
     session: &Session,
-) -> Result<(AdminNode, GetMembersResponse), Failure> {
+) -> Result<(AdminNode, GetMembersResponse)> {
     poll_until_caught_up(id, name, SILENCE_MAX, session).await?.ok_or_else(|| silent_node_failure(id))
 }
 
@@ -74,7 +74,7 @@ pub(super) async fn wait_until_caught_up(
 pub(super) async fn wait_for_existing_member(
     node: &NodeStanding,
     session: &Session,
-) -> Result<(AdminNode, GetMembersResponse), Failure> {
+) -> Result<(AdminNode, GetMembersResponse)> {
     let name = node.name.as_str();
     poll_until_caught_up(node.node_id, name, session.timeout(), session).await?.ok_or_else(|| {
         Failure::ExistsWithOtherValues {
@@ -90,7 +90,7 @@ async fn poll_until_caught_up(
     name: &str,
     silence_max: Duration,
     session: &Session,
-) -> Result<Option<(AdminNode, GetMembersResponse)>, Failure> {
+) -> Result<Option<(AdminNode, GetMembersResponse)>> {
     let mut heard_at = Instant::now();
     let mut reported_at = Instant::now();
     let lang = session.out.lang;
@@ -126,24 +126,19 @@ async fn poll_until_caught_up(
 }
 
 /// Says what the cluster has now, and which step comes next.
-pub(super) async fn print_next_steps(
-    name: &str,
-    members: &GetMembersResponse,
-    session: &Session,
-) -> Result<(), Failure> {
-    let lang = session.out.lang;
+pub(super) async fn print_next_steps(name: &str, members: &GetMembersResponse, session: &Session) -> Result<()> {
     let all = current_members(members).count();
     let voters = current_members(members).filter(|node| node.voter).count();
-    session.out.print_translated_note(&say!(lang, "install-caught-up", name, machines = all, voters));
+    session.note(text!("install-caught-up", name, machines = all, voters));
     if voters < 3 {
-        session.out.print_translated_note(&say!(lang, "install-none-may-fail"));
+        session.note(text!("install-none-may-fail"));
     }
     let units = current_members(members).filter(|node| node.keyed).count();
     let cluster = session.admin_cluster()?;
     let is_gateway_closed =
         async || cluster.find_leader().await.is_some_and(|(_, own)| own.door.is_some_and(|gateway| !gateway.open));
     if units >= 2 && all > units && is_gateway_closed().await {
-        session.out.print_translated_note(&say!(lang, "gateway-suggestion"));
+        session.note(text!("gateway-suggestion"));
     }
     Ok(())
 }
@@ -157,12 +152,11 @@ pub(super) fn report(id: u64, members: &GetMembersResponse) -> Report {
         voter: bool = node.voter,
         answers: bool = is_reachable(members, &node),
     };
-    let table = Table::new(Vec::new(), Vec::new());
-    Report { kind: "new_member", head: Object::default(), items: Items::One("new_member", item), table }
+    Report::one("new_member", "new_member", item, Table::default())
 }
 
 /// Waits until the reachable units that `meant` selects have the root key. A unit cannot work without that key.
-pub(super) async fn wait_for_root_key(is_selected: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn wait_for_root_key(is_selected: impl Fn(&str) -> bool, session: &Session) -> Result<Exit> {
     let began = Instant::now();
     loop {
         let sealed = ClusterStatus::merge(&status::poll_status(&session.admin_cluster()?).await)
@@ -172,7 +166,7 @@ pub(super) async fn wait_for_root_key(is_selected: impl Fn(&str) -> bool, sessio
             return Ok(Exit::Done);
         }
         if began.elapsed() >= KEY_TIME_MAX {
-            session.out.print_stderr(&say!(session.out.lang, "member-still-sealed", names = sealed.join(", ")));
+            session.warn(text!("member-still-sealed", names = sealed.join(", ")));
             return Ok(Exit::GoalNotMet);
         }
         sleep(POLL_INTERVAL).await;

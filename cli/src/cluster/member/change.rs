@@ -3,17 +3,16 @@
 use super::role_word;
 use crate::certificates::leaving_server::LeavingCertificates;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::security::lock::departing_servers::DepartingServers;
 use crate::session::Session;
 use crate::session::members::{find_node, leader_and_members};
 use clap::Args;
 use plantao_client::{AdminNode, Cluster, Error};
-use plantao_json::{Object, object};
-use plantao_messages::say;
+use plantao_json::object;
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, MemberStep, NodeStanding, Standing,
     StepState,
@@ -43,7 +42,7 @@ pub(crate) struct RoleChangeArgs {
 }
 
 /// Promotes nodes to voters, or demotes them to learners.
-pub(super) async fn change_role(args: RoleChangeArgs, to: Standing, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn change_role(args: RoleChangeArgs, to: Standing, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let (_, members) = leader_and_members(&cluster).await?;
     let nodes = args.nodes.iter().map(|text| find_node(&members, text)).collect::<Result<Vec<_>, _>>()?;
@@ -69,7 +68,7 @@ pub(super) async fn preview_change(
     cluster: &Cluster,
     session: &Session,
     request: &ChangeMembersRequest,
-) -> Result<ChangeMembersResponse, Failure> {
+) -> Result<ChangeMembersResponse> {
     let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     // The dry run accepts a loss of files, because the removal asks about them separately.
     let trial = ChangeMembersRequest { dry_run: true, accept_loss: request.at_once, ..request.clone() };
@@ -78,13 +77,13 @@ pub(super) async fn preview_change(
     let (may_lose, relays) =
         after.map(|after| (after.failure_margin().unwrap_or(0), after.critical_relays())).unwrap_or_default();
     let (voters, answering) = (preview.voters, preview.answering);
-    session.out.print_note(&text!("member-forecast", voters, answering, may_lose));
+    session.note(text!("member-forecast", voters, answering, may_lose));
     relays.iter().for_each(|relay| session.out.print_translated_note(&relay.describe(session.out.lang)));
     if !preview.crowded_site.is_empty() {
-        session.out.print_translated_note(&say!(session.out.lang, "member-crowded-site", site = preview.crowded_site));
+        session.note(text!("member-crowded-site", site = preview.crowded_site));
     }
     if voters % 2 == 0 && voters > 0 {
-        session.out.print_note(&text!("member-even", voters, fewer = voters - 1, may_lose = (voters - 1) / 2));
+        session.note(text!("member-even", voters, fewer = voters - 1, may_lose = (voters - 1) / 2));
     }
     Ok(preview)
 }
@@ -100,17 +99,16 @@ pub(super) async fn commit_change(
     session: &Session,
     request: ChangeMembersRequest,
     certificates: &LeavingCertificates,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let (leader, status) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     let locks = DepartingServers::block_unlocking(session, &status.members, &certificates.node_ids()).await;
     let decided = locks.undo_if_removal_failed(session, send_to_leader(cluster, leader, request).await).await?;
-    session.out.print_note(&text!("member-accepted", version = decided.layout_version));
+    session.note(text!("member-accepted", version = decided.layout_version));
     let members = wait_until_complete(cluster, session, decided.layout_version, certificates).await?;
     let may_lose = current_status(cluster).await.and_then(|status| status.failure_margin()).unwrap_or(0);
     let mut report = locks.add_to_report(session, completion_report(session, &decided, &members, may_lose));
     report.head.extend(object! { closed: Vec<u64> = certificates.revoke(session).await? });
-    session.out.print_report(&report)?;
-    Ok(Exit::Done)
+    session.print_result(&report)
 }
 
 /// Sends the request, and follows the leader. After a failure, leadership often moves twice: to any voter, then to a preferred
@@ -119,7 +117,7 @@ pub(super) async fn send_to_leader(
     cluster: &Cluster,
     mut leader: AdminNode,
     request: ChangeMembersRequest,
-) -> Result<ChangeMembersResponse, Failure> {
+) -> Result<ChangeMembersResponse> {
     let deadline = Instant::now() + HANDOVER_TIME_MAX;
     loop {
         match leader.change_members(request.clone()).await {
@@ -138,7 +136,7 @@ pub(super) async fn wait_until_complete(
     session: &Session,
     version: u32,
     certificates: &LeavingCertificates,
-) -> Result<GetMembersResponse, Failure> {
+) -> Result<GetMembersResponse> {
     let mut advanced = Instant::now();
     let mut last_printed = String::new();
     loop {
@@ -177,21 +175,12 @@ fn completion_report(
     let names = members.nodes.iter().filter(|node| node.voter).map(|node| node.name.as_str());
     let names: Vec<&str> = names.collect();
     let say = text!("member-done", version = members.layout_version);
-    Report {
-        kind: "member_change",
-        head: Object::default(),
-        items: Items::One(
-            "member_change",
-            object! {
-                layout_version: u32 = members.layout_version,
-                changed: bool = decided.changed,
-                voters: &[u64] = &voters,
-                may_lose: usize = may_lose,
-            },
-        ),
-        table: Table::from_fields(
-            lang,
-            vec![(Phrase("outcome"), lang.say(&say).into()), (Phrase("nodes"), names.join(", ").into())],
-        ),
-    }
+    let item = object! {
+        layout_version: u32 = members.layout_version,
+        changed: bool = decided.changed,
+        voters: &[u64] = &voters,
+        may_lose: usize = may_lose,
+    };
+    let fields = vec![(Phrase("outcome"), lang.say(&say).into()), (Phrase("nodes"), names.join(", ").into())];
+    Report::one("member_change", "member_change", item, Table::from_fields(lang, fields))
 }

@@ -8,8 +8,8 @@ use super::admission::{JoinKind, NodeAdmission, OUTAGE_MAX};
 use super::catch_up;
 use super::catch_up::{POLL_INTERVAL, current_members};
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use crate::session::idempotence::CHANGED;
 use crate::session::members::leader_and_members;
@@ -22,6 +22,7 @@ use plantao_messages::say;
 use plantao_net::config::NodePorts;
 use plantao_net::pki::{NodeInvitation, SubjectName, confirmation_code};
 use plantao_proto::admin::v1::{self, Applicant, GetStatusResponse, InviteRequest, InviteResponse};
+use plantao_text::text;
 use prost::Message as _;
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -54,14 +55,9 @@ struct InvitationFlow<'a> {
     answer: watch::Sender<InviteResponse>,
 }
 
-pub(super) async fn run(
-    admission: &NodeAdmission<'_>,
-    call: &DialNewServerArgs,
-    lifetime: Duration,
-) -> Result<Exit, Failure> {
+pub(super) async fn run(admission: &NodeAdmission<'_>, call: &DialNewServerArgs, lifetime: Duration) -> Result<Exit> {
     let NodeAdmission { session, name, join_kind: place, country, .. } = admission;
     let cluster = session.admin_cluster()?;
-    let lang = session.out.lang;
     let (leader, members) = leader_and_members(&cluster).await?;
     let (host, host_id) = match call.address() {
         Some(_) => (leader.clone(), members.node_id),
@@ -85,7 +81,7 @@ pub(super) async fn run(
     print_invitation(&invitation, country.as_ref(), lifetime, head, session)?;
     if !invitation.waits_for_inviter && current_members(&members).count() == 1 && is_local_address(&invitation.address)
     {
-        session.out.print_translated_note(&say!(lang, "install-maybe-behind-nat", name, address = invitation.address));
+        session.note(text!("install-maybe-behind-nat", name, address = invitation.address));
     }
 
     let (request, answer) = (watch::Sender::new(request), watch::Sender::new(answer));
@@ -110,7 +106,7 @@ pub(super) async fn run(
 impl InvitationFlow<'_> {
     /// Polls the host until the new server has its answer. Once the answer is sent, only the new node shows whether it arrived,
     /// because the host may fail just after it has passed it on.
-    async fn keep_invitation_open(&self) -> Result<(), Failure> {
+    async fn keep_invitation_open(&self) -> Result<()> {
         let mut heard_at = Instant::now();
         let timeout = self.admission.session.timeout().max(OUTAGE_MAX);
         while !self.answer.borrow().delivered {
@@ -130,7 +126,7 @@ impl InvitationFlow<'_> {
     }
 
     /// Admits the server that the operator confirms, sends it the answer, and returns its node id.
-    async fn admit_applicant(&self, lifetime: Duration) -> Result<u64, Failure> {
+    async fn admit_applicant(&self, lifetime: Duration) -> Result<u64> {
         let confirmed = timeout(lifetime, self.confirm_applicant()).await.map_err(|_| Failure::InvitationExpired)??;
         let applicant = confirmed.applicant.clone().unwrap_or_default();
         let key = self.request.borrow().key.clone();
@@ -156,7 +152,7 @@ impl InvitationFlow<'_> {
     }
 
     /// Confirms the applicant. A person answers yes or no; a script writes the code that it read on the new server.
-    async fn confirm_applicant(&self) -> Result<InviteResponse, Failure> {
+    async fn confirm_applicant(&self) -> Result<InviteResponse> {
         let NodeAdmission { session, name, .. } = self.admission;
         let mut answers = self.answer.subscribe();
         let first_answer = answers.wait_for(|answer| answer.applicant.is_some()).await.map(|answer| answer.clone());
@@ -165,7 +161,7 @@ impl InvitationFlow<'_> {
         let Applicant { peer_address, hosts, request_pem, page_request_pem, .. } =
             first_answer.applicant.clone().unwrap_or_default();
         let code = confirmation_code([&request_pem, &page_request_pem], &peer_address, &hosts);
-        session.out.print_stderr(&say!(lang, "install-applicant", name, address = peer_address, code));
+        session.warn(text!("install-applicant", name, address = peer_address, code));
         let typed = tokio::task::spawn_blocking(move || input::prompt_line(&say!(lang, "install-ask-code")))
             .await
             .map_err(|_| Failure::Interrupted)??;
@@ -173,14 +169,14 @@ impl InvitationFlow<'_> {
             return Ok(first_answer);
         }
         if !input::is_interactive() {
-            session.print_hint(&say!(lang, "install-script-sends-code"));
+            session.hint(text!("install-script-sends-code"));
         }
         Err(Failure::Declined)
     }
 }
 
 /// Returns the node that a new server can most likely reach, and its id: the leader, unless its peers cannot call it directly.
-async fn most_reachable_node(cluster: &Cluster, leader: &AdminNode) -> Result<(AdminNode, u64), Failure> {
+async fn most_reachable_node(cluster: &Cluster, leader: &AdminNode) -> Result<(AdminNode, u64)> {
     let status = leader.get_status().await?;
     let wanted = best_invitation_host(&status);
     if wanted == status.node_id {
@@ -217,18 +213,14 @@ fn print_invitation(
     lifetime: Duration,
     head: Object,
     session: &Session,
-) -> Result<(), Failure> {
+) -> Result<()> {
     let out = &session.out;
     let until_ms = time::now_ms().saturating_add_unsigned(lifetime.as_secs() * 1_000);
     // The new server writes its own configuration, which says Brazil unless this flag names another country.
     let abroad = country.filter(|country| country.is_abroad()).map(|country| format!(" --country {country}"));
     let command = format!("plantaod join {invitation}{}", abroad.unwrap_or_default());
-    out.print_translated_note(&say!(
-        out.lang,
-        "install-invite",
-        name = invitation.name,
-        until = session.zone.format_minute_with_zone(until_ms, out.lang)
-    ));
+    let until = session.zone.format_minute_with_zone(until_ms, out.lang);
+    session.note(text!("install-invite", name = invitation.name, until));
     if !out.format.is_json() {
         return out.write_raw(format!("    {command}\n").as_bytes());
     }
@@ -237,8 +229,7 @@ fn print_invitation(
         not_after: Option<String> = time::rfc3339(until_ms),
         command: &str = &command,
     };
-    let table = Table::new(Vec::new(), Vec::new());
-    session.report_change(Report { kind: "invitation", head, items: Items::One("invitation", item), table }, CHANGED)
+    session.report_change(Report::one("invitation", "invitation", item, Table::default()).with_head(head), CHANGED)
 }
 
 /// Whether an address is safe inside a command that somebody will paste into a shell.

@@ -11,8 +11,8 @@ use crate::certificates::ca::CaArgs;
 use crate::certificates::leaving_server::{LeavingCertificates, warn_if_own_certificate};
 use crate::certificates::operator_certificate;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Report, Table};
 use crate::security::lock::departing_servers::DepartingServers;
 use crate::session::country::{CountryArgs, CountryPrompt};
 use crate::session::idempotence::Differences;
@@ -99,7 +99,7 @@ pub(crate) struct ReinitArgs {
 }
 
 /// Runs `member add`.
-pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit> {
     if let Some(name) = args.name.clone() {
         let (_, members) = leader_and_members(&session.admin_cluster()?).await?;
         let files = args.files.read()?;
@@ -136,12 +136,12 @@ pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit,
     };
     let created = leader.create_join_token(request).await?;
     session.out.print_report(&token_report(session, &created.token, created.not_after_ms, &members))?;
-    session.out.print_note(&text!("cli-token-once"));
+    session.note(text!("cli-token-once"));
     Ok(Exit::Done)
 }
 
 /// Fails if the member that has the name is not as the command describes it.
-fn check_matches_request(node: &NodeStanding, args: &AddArgs) -> Result<(), Failure> {
+fn check_matches_request(node: &NodeStanding, args: &AddArgs) -> Result<()> {
     let mut differences = Differences::default();
     if node.keyed == args.off_site {
         differences.add(text!("install-other-purpose", is = if node.keyed { "unit" } else { "off-site" }));
@@ -161,7 +161,7 @@ fn country_prompt(session: &Session) -> CountryPrompt {
 }
 
 /// Runs `member replace`: a learner, or a node that has yet to join, replaces another node.
-pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let (_, members) = leader_and_members(&cluster).await?;
     if let Some(files) = args.files.read()? {
@@ -185,7 +185,7 @@ pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Resu
             let is_silent =
                 |node: &&NodeStanding| node.member && node.node_id != old.node_id && !is_reachable(&members, node);
             for node in members.nodes.iter().filter(is_silent) {
-                session.out.print_translated_note(&say!(session.out.lang, "change-misses-new-hub", name = node.name));
+                session.note(text!("change-misses-new-hub", name = node.name));
             }
         }
         return if args.invite {
@@ -202,7 +202,7 @@ pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Resu
             certificates.revoke_or_advise(session).await
         };
     };
-    session.out.print_note(&text!("member-plan-replace", old = old.name, new = new.name));
+    session.note(text!("member-plan-replace", old = old.name, new = new.name));
     warn_of_outbox(session, &members, old);
     let mut request = args.haste.preview_removal(session, &members, old).await?;
     (request.layout_version, request.reason) = (members.layout_version, args.reason);
@@ -222,8 +222,7 @@ async fn replace_by_invitation(
     removal: ChangeMembersRequest,
     label: &str,
     session: &Session,
-) -> Result<Exit, Failure> {
-    let lang = session.out.lang;
+) -> Result<Exit> {
     let listed = args.ca.open_for_listing();
     let certificates = LeavingCertificates::find(session, vec![old.clone()], listed.as_ref()).await?;
     certificates.print_list(session);
@@ -232,7 +231,7 @@ async fn replace_by_invitation(
         certificates.includes_own_certificate(session) && !answers_status_request(session, old.node_id).await?;
     let exchanged = operator_certificate::context_created_by_setup(session).filter(|_| is_exchanged);
     match exchanged {
-        Some(_) => session.out.print_stderr(&say!(lang, "member-own-is-exchanged", name = old.name)),
+        Some(_) => session.warn(text!("member-own-is-exchanged", name = old.name)),
         None => warn_if_own_certificate(session, &certificates.certificates),
     }
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
@@ -257,10 +256,10 @@ async fn replace_by_invitation(
             let name =
                 operator_certificate::choose_certificate_name(&ca, operator_certificate::context_directory(context))?;
             operator_certificate::renew_operator_certificate(session, &ca, context, &name).await?;
-            session.out.print_translated_note(&say!(lang, "install-access-named", name));
+            session.note(text!("install-access-named", name));
         }
         if old.keyed {
-            session.out.print_translated_note(&say!(lang, "member-browsers-trust-anew", name = old.name));
+            session.note(text!("member-browsers-trust-anew", name = old.name));
         }
         let cluster = session.admin_cluster()?;
         let request = ChangeMembersRequest { reason: args.reason.clone(), ..removal };
@@ -283,7 +282,7 @@ async fn replace_by_request_file(
     members: &GetMembersResponse,
     label: &str,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     args.haste.refuse_if_given()?;
     // A repeated command finds two nodes of this name, or only the new one, which it must not replace again.
     let stays = |node: &NodeStanding| matches!(node.standing(), Standing::Voter | Standing::Learner);
@@ -329,7 +328,7 @@ async fn finish_replacement(
     members: &GetMembersResponse,
     ca: &CertificateAuthority,
     session: &Session,
-) -> Result<bool, Failure> {
+) -> Result<bool> {
     let Some(old) = members.nodes.iter().find(|node| node.node_id == new.replaces_node_id) else { return Ok(false) };
     let mut certificates = LeavingCertificates::find(session, vec![old.clone()], Some(ca)).await?;
     certificates.exclude_successor_certificates(new, ca)?;
@@ -352,7 +351,7 @@ fn refuse_wrong_request(
     answered_node: Option<u64>,
     old: &NodeStanding,
     members: &GetMembersResponse,
-) -> Result<(), Failure> {
+) -> Result<()> {
     let address = &files.applicant.peer_address;
     let is_match = |node: &&NodeStanding| node.member && node.peer_address == *address && !is_reachable(members, node);
     let why = if !is_reachable(members, old) {
@@ -362,7 +361,7 @@ fn refuse_wrong_request(
             members.nodes.iter().find(is_match).filter(|node| old.peer_address != *address && node.name != old.name);
         meant.map(|meant| text!("install-request-is-for-another", name = old.name, silent = meant.name))
     };
-    why.map_or(Ok(()), |why| Err(Failure::BadValue { field: "--request", why: why.to_string() }))
+    why.map_or(Ok(()), |why| Err(Failure::bad_value("--request", why)))
 }
 
 /// The certificates of a replaced server, for a command that ends before the new node starts. An old server that still works
@@ -378,7 +377,7 @@ impl ReplacedServerCertificates {
         old: &NodeStanding,
         members: &GetMembersResponse,
         ca: Option<&CertificateAuthority>,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self> {
         Ok(Self::new(LeavingCertificates::find(session, vec![old.clone()], ca).await?, old, members, session))
     }
 
@@ -396,7 +395,7 @@ impl ReplacedServerCertificates {
     }
 
     /// Revokes the certificates, or says how to do that later.
-    async fn revoke_or_advise(self, session: &Session) -> Result<Exit, Failure> {
+    async fn revoke_or_advise(self, session: &Session) -> Result<Exit> {
         if self.revoke_now {
             self.certificates.revoke(session).await?;
         } else {
@@ -407,13 +406,13 @@ impl ReplacedServerCertificates {
 }
 
 /// Blocks automatic unlocking of the replaced server, if it is locked.
-async fn block_unlocking(session: &Session, old: &NodeStanding) -> Result<DepartingServers, Failure> {
+async fn block_unlocking(session: &Session, old: &NodeStanding) -> Result<DepartingServers> {
     let (_, status) = session.admin_cluster()?.find_leader().await.ok_or(Failure::NoLeader)?;
     Ok(DepartingServers::block_unlocking(session, &status.members, &[old.node_id]).await)
 }
 
 /// Asks the node itself, because the leader may have heard from it just before it was switched off.
-async fn answers_status_request(session: &Session, node: u64) -> Result<bool, Failure> {
+async fn answers_status_request(session: &Session, node: u64) -> Result<bool> {
     let cluster = session.admin_cluster()?;
     let requests = cluster.admin_nodes().iter().map(|admin| tokio::time::timeout(MAJORITY_WAIT, admin.get_status()));
     let statuses = futures_util::future::join_all(requests).await;
@@ -421,11 +420,11 @@ async fn answers_status_request(session: &Session, node: u64) -> Result<bool, Fa
 }
 
 /// Creates a token for a new node that replaces the named node once it has caught up.
-pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let (leader, members) = leader_and_members(&cluster).await?;
     let node = find_node(&members, &args.node)?;
-    session.out.print_note(&text!("member-plan-token", old = node.name));
+    session.note(text!("member-plan-token", old = node.name));
     warn_of_outbox(session, &members, node);
     let is_immediate = false;
     removal::print_files_at_risk(session, node, is_immediate).await?;
@@ -442,8 +441,8 @@ pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> 
     session.out.print_report(
         &locks.add_to_report(session, token_report(session, &planned.token, planned.not_after_ms, &members)),
     )?;
-    session.out.print_note(&text!("cli-token-once"));
-    session.out.print_note(&text!("member-old-stays", old = node.name));
+    session.note(text!("cli-token-once"));
+    session.note(text!("member-old-stays", old = node.name));
     Ok(Exit::Done)
 }
 
@@ -463,17 +462,10 @@ fn token_report(session: &Session, token: &str, not_after_ms: i64, members: &Get
         (Phrase("not-after"), session.zone.format_minute_with_zone(not_after_ms, lang).into()),
         (Phrase("fix"), say!(lang, "member-join", command).into()),
     ];
-    Report {
-        kind: "join_token",
-        head: Object::default(),
-        items: Items::One(
-            "join_token",
-            object! {
-                token: &str = token,
-                not_after: Option<String> = time::rfc3339(not_after_ms),
-                command: &str = &command,
-            },
-        ),
-        table: Table::from_fields(lang, fields),
-    }
+    let item = object! {
+        token: &str = token,
+        not_after: Option<String> = time::rfc3339(not_after_ms),
+        command: &str = &command,
+    };
+    Report::one("join_token", "join_token", item, Table::from_fields(lang, fields))
 }

@@ -20,7 +20,7 @@ pub(crate) mod samples;
 mod view;
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
 use crate::session::Session;
@@ -28,9 +28,8 @@ use crate::session::members::{find_node, is_reachable, leader_and_members};
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
-use plantao_messages::say;
 use plantao_proto::admin::v1::{GetMembersResponse, MemberChange, NodeStanding, Standing};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::collections::BTreeMap;
 use view::{MemberFormatter, MembershipOverview};
 
@@ -68,7 +67,7 @@ pub(crate) struct ShowArgs {
     node: String,
 }
 
-pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exit> {
     match command {
         MemberCommand::List(args) => {
             let (cluster, label) = session.admin_cluster_and_label()?;
@@ -79,16 +78,14 @@ pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exi
             let (cluster, label) = session.admin_cluster_and_label()?;
             let overview = fetch_membership(&cluster, session).await?;
             let node = find_node(&overview.members, &args.node)?.node_id;
-            session.out.print_report(&overview.member_report(&member_formatter(session, &label), node))?;
-            Ok(Exit::Done)
+            session.print_result(&overview.member_report(&member_formatter(session, &label), node))
         }
         MemberCommand::Add(args) => join::add_member(args, session).await,
         MemberCommand::Diff => {
             let (cluster, label) = session.admin_cluster_and_label()?;
-            session.out.print_report(
+            session.print_result(
                 &fetch_membership(&cluster, session).await?.diff_report(&member_formatter(session, &label)),
-            )?;
-            Ok(Exit::Done)
+            )
         }
         MemberCommand::Promote(args) => change::change_role(args, Standing::Voter, session).await,
         MemberCommand::Demote(args) => change::change_role(args, Standing::Learner, session).await,
@@ -103,7 +100,7 @@ fn member_formatter<'a>(session: &'a Session, label: &'a str) -> MemberFormatter
 }
 
 /// The leader's members. With `--stale`, the command needs no leader.
-async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<MembershipOverview, Failure> {
+async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<MembershipOverview> {
     let members = match session.global.stale {
         true => newest_members(cluster).await?,
         false => leader_and_members(cluster).await.map(|(_, members)| members)?,
@@ -122,7 +119,7 @@ async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<Member
 }
 
 /// The members as the leader has them, or else the node with the latest term and layout.
-async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure> {
+async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse> {
     let responses = futures_util::future::join_all(cluster.admin_nodes().iter().map(AdminNode::get_members)).await;
     let why =
         responses.iter().find_map(|answer| answer.as_ref().err().map(|error| error_chain(error))).unwrap_or_default();
@@ -134,7 +131,7 @@ async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure
 
 /// As [`find_node`], for a command that removes a node. A repeated command means the node of that name that is leaving, and never its
 /// replacement.
-fn find_node_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
+fn find_node_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding> {
     let leaving = members.nodes.iter().find(|node| node.name == text && node.standing() == Standing::Leaving);
     leaving.map_or_else(|| find_node(members, text), Ok)
 }
@@ -142,7 +139,7 @@ fn find_node_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Resul
 /// Warns that a unit's unreachable node may hold provisional work that no other node has.
 fn warn_of_outbox(session: &Session, members: &GetMembersResponse, node: &NodeStanding) {
     if node.keyed && !is_reachable(members, node) {
-        session.print_hint(&say!(session.out.lang, "outbox-keep-the-disk", node = node.name));
+        session.hint(text!("outbox-keep-the-disk", node = node.name));
     }
 }
 

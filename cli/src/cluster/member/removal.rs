@@ -4,7 +4,7 @@ use super::change::{self, current_status};
 use super::{find_node_to_remove, warn_of_outbox};
 use crate::certificates::leaving_server::{LeavingCertificates, warn_if_own_certificate};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{ConfirmationSubject, Session};
 use clap::Args;
@@ -47,9 +47,9 @@ impl ForcedRemovalArgs {
     }
 
     /// Refuses these flags, for a command that ends before the node leaves.
-    pub(super) fn refuse_if_given(&self) -> Result<(), Failure> {
+    pub(super) fn refuse_if_given(&self) -> Result<()> {
         if self.is_given() {
-            return Err(Failure::BadValue { field: "--now", why: Phrase("cli-needs-invite").local().to_owned() });
+            return Err(Failure::bad_value("--now", Phrase("cli-needs-invite").local()));
         }
         Ok(())
     }
@@ -60,7 +60,7 @@ impl ForcedRemovalArgs {
         session: &Session,
         members: &GetMembersResponse,
         node: &NodeStanding,
-    ) -> Result<ChangeMembersRequest, Failure> {
+    ) -> Result<ChangeMembersRequest> {
         let is_immediate = self.is_given() || !is_reachable(members, node);
         let lost_files = print_files_at_risk(session, node, is_immediate).await?;
         let is_loss = is_immediate && lost_files > 0;
@@ -80,40 +80,23 @@ impl ForcedRemovalArgs {
 }
 
 /// Says how many files would have one copy or none without `node`, and returns the number of the latter.
-pub(super) async fn print_files_at_risk(
-    session: &Session,
-    node: &NodeStanding,
-    is_immediate: bool,
-) -> Result<u64, Failure> {
+pub(super) async fn print_files_at_risk(session: &Session, node: &NodeStanding, is_immediate: bool) -> Result<u64> {
     let (leader, _) = session.admin_cluster()?.find_leader().await.ok_or(Failure::NoLeader)?;
     let reliance = leader.count_files_relying_on(node.node_id).await?.filter(|_| node.standing() != Standing::Removed);
     let Some(Reliance { single_files, lost_files }) = reliance else { return Ok(0) };
-    let lang = session.out.lang;
     if is_immediate {
-        session.out.print_stderr(&say!(
-            lang,
-            "member-leaves-at-once",
-            name = node.name,
-            single = single_files,
-            lost = lost_files
-        ));
+        session.warn(text!("member-leaves-at-once", name = node.name, single = single_files, lost = lost_files));
     } else {
-        session.out.print_translated_note(&say!(
-            lang,
-            "member-stays-as-source",
-            name = node.name,
-            single = single_files,
-            lost = lost_files
-        ));
+        session.note(text!("member-stays-as-source", name = node.name, single = single_files, lost = lost_files));
     }
     if is_immediate && lost_files > 0 {
-        session.out.print_stderr(&say!(lang, "member-recover-files", name = node.name));
+        session.warn(text!("member-recover-files", name = node.name));
     }
     Ok(lost_files)
 }
 
 /// Runs `member remove`.
-pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let (_, members) = leader_and_members(&cluster).await?;
     let node = find_node_to_remove(&members, &args.node)?;
@@ -132,7 +115,7 @@ pub(super) async fn find_leaving_certificates(
     session: &Session,
     node: &NodeStanding,
     dir: Option<&Path>,
-) -> Result<LeavingCertificates, Failure> {
+) -> Result<LeavingCertificates> {
     refuse_removing_relay(session, node).await?;
     let ca = dir.map(CertificateAuthority::open).transpose()?;
     let certificates = LeavingCertificates::find(session, vec![node.clone()], ca.as_ref()).await?;
@@ -142,14 +125,13 @@ pub(super) async fn find_leaving_certificates(
 }
 
 /// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
-pub(super) async fn refuse_removing_relay(session: &Session, node: &NodeStanding) -> Result<(), Failure> {
+pub(super) async fn refuse_removing_relay(session: &Session, node: &NodeStanding) -> Result<()> {
     if node.standing() != Standing::Leaving
         && current_status(&session.admin_cluster()?)
             .await
             .is_some_and(|now| now.critical_relays().iter().any(|relay| relay.name == node.name))
     {
-        let why = text!("cli-units-reach-each-other", name = node.name).to_string();
-        return Err(Failure::BadValue { field: "NODE", why });
+        return Err(Failure::bad_value("NODE", text!("cli-units-reach-each-other", name = node.name)));
     }
     Ok(())
 }

@@ -10,7 +10,7 @@
 use super::admission::{JoinKind, NodeAdmission};
 use super::catch_up;
 use crate::certificates::ca::check_node_trusts_ca;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::input;
 use crate::output::Report;
 use crate::session::Session;
@@ -18,7 +18,6 @@ use crate::session::idempotence::Differences;
 use crate::session::members::{is_reachable, leader_and_members};
 use clap::Args;
 use plantao_json::object;
-use plantao_messages::say;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{
     CertificateAuthority, CertificateTerms, IssuedCertificate, JoinFile, LeafSpec, applicant_of,
@@ -61,16 +60,15 @@ pub(super) struct RequestFile {
 }
 
 impl RequestFileArgs {
-    pub(super) fn read(&self) -> Result<Option<RequestFile>, Failure> {
+    pub(super) fn read(&self) -> Result<Option<RequestFile>> {
         let Some((file, out)) = self.request.as_ref().zip(self.answer.clone()) else { return Ok(None) };
         let request = ApplyRequest::from_text(&input::read_file(file, FILE_BYTES_MAX)?).unwrap_or_default();
         let Some((node, applicant)) = request.node.clone().zip(applicant_of(&request)) else {
-            let why = text!("install-not-a-join-file", file, label = ApplyRequest::LABEL).to_string();
-            return Err(Failure::BadValue { field: "--request", why });
+            let why = text!("install-not-a-join-file", file, label = ApplyRequest::LABEL);
+            return Err(Failure::bad_value("--request", why));
         };
         let existing_answer = out.exists().then(|| input::read_file(&out, FILE_BYTES_MAX)).transpose()?;
-        let refusal =
-            || Failure::BadValue { field: "--answer", why: text!("install-not-overwritten", file = out).to_string() };
+        let refusal = || Failure::bad_value("--answer", text!("install-not-overwritten", file = out));
         let existing_answer =
             existing_answer.map(|bytes| ApplyResponse::from_text(&bytes).ok_or_else(refusal)).transpose()?;
         // A node id is used up by the time that the answer is written, so an unwritable place must fail now.
@@ -83,7 +81,7 @@ impl RequestFileArgs {
 
 impl RequestFile {
     /// Returns the node id that an earlier run has given to this request.
-    pub(super) async fn answered_node(&self, session: &Session) -> Result<Option<u64>, Failure> {
+    pub(super) async fn answered_node(&self, session: &Session) -> Result<Option<u64>> {
         let Some(ending) = serial_suffix_for_csr(&self.applicant.request_pem) else { return Ok(None) };
         let known = session.admin_cluster()?.certificates().await?.into_iter().filter_map(|known| known.certificate);
         Ok(known.filter(|known| known.serial.ends_with(&ending)).find_map(|known| match known.identity.parse() {
@@ -106,11 +104,10 @@ pub(super) async fn run(
     admission: &NodeAdmission<'_>,
     files: RequestFile,
     lifetime: Duration,
-) -> Result<(Report, bool), Failure> {
+) -> Result<(Report, bool)> {
     let (NodeAdmission { session, ca, name, .. }, applicant) = (admission, &files.applicant);
     check_matches_request(admission, &files)?;
     let cluster = session.admin_cluster()?;
-    let lang = session.out.lang;
     let (leader, members) = leader_and_members(&cluster).await?;
     check_node_trusts_ca(ca, &leader).await?;
     let code = confirmation_code(
@@ -118,7 +115,7 @@ pub(super) async fn run(
         &applicant.peer_address,
         &applicant.hosts,
     );
-    session.print_hint(&say!(lang, "install-request-is-from", name, address = applicant.peer_address, code));
+    session.hint(text!("install-request-is-from", name, address = applicant.peer_address, code));
 
     let answered_node = files.answered_node(session).await?;
     let member =
@@ -134,7 +131,7 @@ pub(super) async fn run(
                 catch_up::wait_for_existing_member(member, session).await?;
             }
             let why = text!("install-needs-no-answer", name).to_string();
-            let answer = files.matching_answer(member.node_id).ok_or(Failure::BadValue { field: "--answer", why })?;
+            let answer = files.matching_answer(member.node_id).ok_or(Failure::bad_value("--answer", why))?;
             (member.node_id, false, answer.clone())
         }
     };
@@ -145,9 +142,9 @@ pub(super) async fn run(
     let mut report = catch_up::report(id, &members_after);
     report.head.extend(object! { not_after: Option<String> = crate::time::rfc3339(until_ms) });
     if started.is_none() {
-        let until = session.zone.format_minute_with_zone(until_ms, lang);
+        let until = session.zone.format_minute_with_zone(until_ms, session.out.lang);
         let flags = if admission.gets_root_key() { "" } else { " --off-site" };
-        session.print_hint(&say!(lang, "install-answered", name, node = id, file = files.out.display(), until, flags));
+        session.hint(text!("install-answered", name, node = id, file = files.out.display(), until, flags));
     }
     Ok((report, has_changed))
 }
@@ -158,7 +155,7 @@ async fn ensure_answer(
     files: &RequestFile,
     answered_node: Option<u64>,
     lifetime: Duration,
-) -> Result<(u64, bool, ApplyResponse), Failure> {
+) -> Result<(u64, bool, ApplyResponse)> {
     let NodeAdmission { ca, name, .. } = admission;
     let applicant = &files.applicant;
     let now = SystemTime::now();
@@ -171,8 +168,7 @@ async fn ensure_answer(
     let expiring =
         files.existing_answer.as_ref().and_then(|answer| find_issued_record(ca, &answer.new_node_certificate_pem));
     if expiring.as_ref().is_some_and(|record| record.identity != new_node.identity.to_string()) {
-        let why = text!("install-not-overwritten", file = files.out).to_string();
-        return Err(Failure::BadValue { field: "--answer", why });
+        return Err(Failure::bad_value("--answer", text!("install-not-overwritten", file = files.out)));
     }
     if let Some(node) = answered_node {
         refuse_revoked_node(admission, node).await?;
@@ -212,7 +208,7 @@ fn find_issued_record(ca: &CertificateAuthority, pem: &str) -> Option<IssuedCert
     ca.find_index_entry(pem.as_bytes()).ok().flatten()
 }
 
-async fn refuse_revoked_node(NodeAdmission { session, ca, .. }: &NodeAdmission<'_>, node: u64) -> Result<(), Failure> {
+async fn refuse_revoked_node(NodeAdmission { session, ca, .. }: &NodeAdmission<'_>, node: u64) -> Result<()> {
     let identity = Identity::Node { cluster: ca.cluster().clone(), id: node }.to_string();
     let revoked = session.admin_cluster()?.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_some());
     if revoked.filter_map(|known| known.certificate).any(|known| known.identity == identity)
@@ -224,14 +220,11 @@ async fn refuse_revoked_node(NodeAdmission { session, ca, .. }: &NodeAdmission<'
 }
 
 fn request_used_failure(node: u64) -> Failure {
-    Failure::BadValue { field: "--request", why: text!("install-request-is-spent", node).to_string() }
+    Failure::bad_value("--request", text!("install-request-is-spent", node))
 }
 
 /// Fails if the request is not for the node that the operator has described. Only the operator decides who gets the root key.
-fn check_matches_request(
-    admission: &NodeAdmission<'_>,
-    RequestFile { request, node, .. }: &RequestFile,
-) -> Result<(), Failure> {
+fn check_matches_request(admission: &NodeAdmission<'_>, RequestFile { request, node, .. }: &RequestFile) -> Result<()> {
     let mut differences = Differences::default();
     // The new server trusts every root of its request, so a retired one must not be among them.
     let [trusted, current] = [request.roots_pem.as_str(), admission.ca.roots_pem()]

@@ -1,7 +1,7 @@
 //! Members as tables and as JSON. These are pure functions of the leader's response.
 
 use super::role_word;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
@@ -108,13 +108,10 @@ impl MembershipOverview {
             Column::left(Phrase("address")).only_if_wide(),
         ];
         let rows = nodes.iter().map(|node| self.row(node, formatter)).collect();
-        let table = Table {
-            title: Some(self.title(formatter)),
-            footer: self.footer(formatter.lang),
-            ..Table::new(columns, rows)
-        };
-        let items = nodes.iter().map(|node| self.member_json(node)).collect();
-        Report { kind: "member_list", head: self.json_head(), items: Items::Many("members", items), table }
+        let table =
+            Table::new(columns, rows).with_footer(self.footer(formatter.lang)).with_title(self.title(formatter));
+        let items = nodes.iter().map(|node| self.member_json(node));
+        Report::many("member_list", "members", items, table).with_head(self.json_head())
     }
 
     pub(super) fn member_report(&self, formatter: &MemberFormatter<'_>, id: u64) -> Report {
@@ -143,12 +140,8 @@ impl MembershipOverview {
             fields.push((Phrase("actor"), ids::format_id(&node.decided_by).into()));
             fields.push((Phrase("reason"), node.reason.as_str().into()));
         }
-        Report {
-            kind: "member",
-            head: self.json_head(),
-            items: Items::One("member", self.member_json(&node)),
-            table: Table { footer: self.footer(lang), ..Table::from_fields(lang, fields) },
-        }
+        let table = Table::from_fields(lang, fields).with_footer(self.footer(lang));
+        Report::one("member", "member", self.member_json(&node), table).with_head(self.json_head())
     }
 
     /// The members as they are, and as they will be once the change in progress is done.
@@ -161,24 +154,6 @@ impl MembershipOverview {
         };
         let nodes: Vec<&NodeStanding> =
             self.members.nodes.iter().filter(|node| node.standing() != Standing::Removed || node.member).collect();
-        let row = |node: &&NodeStanding| -> Vec<Cell> {
-            let now = role_word(is(node));
-            let then = role_word(after(node));
-            let (text, tone) = if now == then {
-                ("=".to_owned(), Tone::Plain)
-            } else {
-                (format!("→ {}", lang.localize(then)), if then == Phrase("removed") { Tone::Bad } else { Tone::Warn })
-            };
-            let (state, _) = self.state_and_tone(node, lang);
-            vec![
-                node.node_id.to_string().into(),
-                node.name.as_str().into(),
-                lang.localize(now).into(),
-                Cell { text, tone },
-                state.into(),
-                node.site.as_str().into(),
-            ]
-        };
         let count_voters_and_sites = |standing: &dyn Fn(&NodeStanding) -> Standing| {
             let voters: Vec<_> = nodes.iter().filter(|node| standing(node) == Standing::Voter).collect();
             let sites: BTreeSet<&str> = voters.iter().map(|node| node.site.as_str()).collect();
@@ -195,16 +170,24 @@ impl MembershipOverview {
             sites = change(sites, sites_after)
         )];
         footer.extend(describe_steps(&self.members, lang));
-        let columns = vec![
-            Column::number(Phrase("id")),
-            Column::left(Phrase("node")),
-            Column::left(Phrase("role")),
-            Column::left(Phrase("outcome")),
-            Column::left(Phrase("state")),
-            Column::left(Phrase("site")),
-        ];
-        let rows = nodes.iter().map(row).collect();
-        let table = Table { title: Some(self.title(formatter)), footer, ..Table::new(columns, rows) };
+        let table = Table::of(&nodes)
+            .number(Phrase("id"), |node| node.node_id.to_string())
+            .left(Phrase("node"), |node| &node.name)
+            .left(Phrase("role"), |node| lang.localize(role_word(is(node))))
+            .left(Phrase("outcome"), |node| match role_word(after(node)) {
+                then if then == role_word(is(node)) => Cell::from("="),
+                then => Cell {
+                    text: format!("→ {}", lang.localize(then)),
+                    tone: if then == Phrase("removed") { Tone::Bad } else { Tone::Warn },
+                },
+            })
+            .left(Phrase("state"), |node| {
+                let (state, _) = self.state_and_tone(node, lang);
+                state
+            })
+            .left(Phrase("site"), |node| &node.site)
+            .with_footer(footer)
+            .with_title(self.title(formatter));
         let figures = |voters: usize, sites: usize, may_lose: usize| {
             object! { voters: usize = voters, may_lose: usize = may_lose, sites: usize = sites }
         };
@@ -221,7 +204,7 @@ impl MembershipOverview {
                 standing: &str = standing_name(node.standing()),
             }
         });
-        Report { kind: "member_diff", head, items: Items::Many("members", items.collect()), table }
+        Report::many("member_diff", "members", items, table).with_head(head)
     }
 
     fn title(&self, formatter: &MemberFormatter<'_>) -> String {
@@ -300,7 +283,7 @@ impl MembershipOverview {
             version: Option<&String> = self.versions.get(&node.node_id),
             peer_address: &str = &node.peer_address,
             joined: Option<String> = time::rfc3339(node.joined_ms),
-            decided: Option<String> = (node.decided_ms != 0).then(|| time::rfc3339(node.decided_ms)).flatten(),
+            decided: Option<String> = time::rfc3339_if_set(node.decided_ms),
             decided_by: Option<String> = (!node.decided_by.is_empty()).then(|| ids::format_id(&node.decided_by)),
             reason: &str = &node.reason,
             replaces_node_id: Option<u64> = (node.replaces_node_id != 0).then_some(node.replaces_node_id),

@@ -4,10 +4,10 @@
 pub(crate) mod recover;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
 use crate::monitoring::status::StatusProbe;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::Session;
 use clap::Subcommand;
 use plantao_json::object;
@@ -94,19 +94,6 @@ impl QuorumOverview {
     }
 
     fn report(&self, lang: Lang) -> Report {
-        let cell = |tone, text: String| Cell { text, tone };
-        let rows = self.nodes.iter().map(|(id, node)| {
-            let role = if node.voter { Phrase("role-voter") } else { Phrase("role-learner") };
-            let tone = if node.last_log_index.is_some() { Tone::Plain } else { Tone::Bad };
-            let number = |value: Option<u64>| value.map_or_else(|| "–".to_owned(), |value| value.to_string());
-            vec![
-                cell(tone, format!("{} ({id})", node.name)),
-                lang.localize(role).into(),
-                Cell::yes_or_no(lang, node.last_log_index.is_some()),
-                number(node.last_log_index).into(),
-                number(node.lost).into(),
-            ]
-        });
         let values = self.nodes.iter().map(|(id, node)| {
             object! {
                 node_id: u64 = *id,
@@ -117,30 +104,30 @@ impl QuorumOverview {
                 lost_entries_at_least: Option<u64> = node.lost,
             }
         });
-        Report {
-            kind: "quorum",
-            head: object! {
-                cluster: &str = &self.cluster,
-                incarnation: u32 = self.incarnation,
-                leader: Option<&str> = self.leader.as_deref(),
-                has_quorum: bool = self.has_quorum(),
-                voters: usize = self.voter_count(),
-                voters_answering: usize = self.answering_voters(),
-                last_known_index: u64 = self.highest_known_index,
-                latest_node: Option<&String> = self.most_up_to_date_survivor().map(|node| &node.name),
-            },
-            items: Items::Many("nodes", values.collect()),
-            table: Table::new(
-                vec![
-                    Column::left(Phrase("node")),
-                    Column::left(Phrase("role")),
-                    Column::left(Phrase("answers")),
-                    Column::number(Phrase("index")),
-                    Column::number(Phrase("would-lose")),
-                ],
-                rows.collect(),
-            ),
-        }
+        let head = object! {
+            cluster: &str = &self.cluster,
+            incarnation: u32 = self.incarnation,
+            leader: Option<&str> = self.leader.as_deref(),
+            has_quorum: bool = self.has_quorum(),
+            voters: usize = self.voter_count(),
+            voters_answering: usize = self.answering_voters(),
+            last_known_index: u64 = self.highest_known_index,
+            latest_node: Option<&String> = self.most_up_to_date_survivor().map(|node| &node.name),
+        };
+        let number = |value: Option<u64>| value.map_or_else(|| "–".to_owned(), |value| value.to_string());
+        let nodes = Vec::from_iter(&self.nodes);
+        let table = Table::of(&nodes)
+            .left(Phrase("node"), |(id, node)| Cell {
+                text: format!("{} ({id})", node.name),
+                tone: if node.last_log_index.is_some() { Tone::Plain } else { Tone::Bad },
+            })
+            .left(Phrase("role"), |(_, node)| {
+                lang.localize(if node.voter { Phrase("role-voter") } else { Phrase("role-learner") })
+            })
+            .left(Phrase("answers"), |(_, node)| Cell::yes_or_no(lang, node.last_log_index.is_some()))
+            .number(Phrase("index"), |(_, node)| number(node.last_log_index))
+            .number(Phrase("would-lose"), |(_, node)| number(node.lost));
+        Report::many("quorum", "nodes", values, table).with_head(head)
     }
 
     fn summary(&self) -> Text {
@@ -149,18 +136,14 @@ impl QuorumOverview {
         if self.has_quorum() {
             text!("cli-quorum-there", answering, voters)
         } else {
-            text!(
-                "cli-quorum-lost",
-                answering,
-                voters,
-                latest = self.most_up_to_date_survivor().map(|node| node.name.clone()).unwrap_or_default()
-            )
+            let latest = self.most_up_to_date_survivor().map(|node| node.name.clone()).unwrap_or_default();
+            text!("cli-quorum-lost", answering, voters, latest)
         }
     }
 }
 
 /// Exits with 5 if no majority of the voters answers.
-pub(crate) async fn run(command: QuorumCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: QuorumCommand, session: &Session) -> Result<Exit> {
     if let QuorumCommand::Recover(args) = command {
         return recover::run(args, session).await;
     }

@@ -2,10 +2,10 @@
 //! it may. The CLI shows what may be lost, has the user type the cluster's name, and waits until the node is back.
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
-use crate::output::{Items, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::{ConfirmationSubject, Session};
 use crate::time;
 use clap::Args;
@@ -37,7 +37,7 @@ pub(crate) struct RecoverArgs {
     confirm: Option<String>,
 }
 
-pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let (node, status_before) = find_survivor(cluster.admin_nodes().to_vec(), &args.keep).await?;
     if !args.units_lost {
@@ -59,8 +59,7 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
     note(text!("quorum-loss", index = preview.last_log_index, at));
     if args.dry_run {
         note(text!("quorum-would-do"));
-        session.out.print_report(&report(lang, &status_before, &preview, PREVIEW))?;
-        return Ok(Exit::Done);
+        return session.print_result(&report(lang, &status_before, &preview, PREVIEW));
     }
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Cluster, &status_before.cluster_name, &label)?;
     let recovery = match node.recover_quorum(RecoverQuorumRequest { dry_run: false, ..request }).await {
@@ -77,7 +76,7 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
 }
 
 /// Units behind a lost relay may still be running with acknowledged writes of their own, which a recovery would discard.
-async fn refuse_if_relay_is_lost(cluster: &Cluster, session: &Session) -> Result<(), Failure> {
+async fn refuse_if_relay_is_lost(cluster: &Cluster, session: &Session) -> Result<()> {
     let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
     let Some(relay) =
         ClusterStatus::merge(&status::poll_status(cluster).await).and_then(|status| status.find_lost_relay(&known))
@@ -87,12 +86,11 @@ async fn refuse_if_relay_is_lost(cluster: &Cluster, session: &Session) -> Result
     plantao_messages::relay::lost_relay_advice(session.out.lang, relay)
         .lines()
         .for_each(|line| session.out.print_stderr(line));
-    let why = Phrase("cli-other-units-may-still-running").local();
-    Err(Failure::BadValue { field: "--keep", why: why.to_owned() })
+    Err(Failure::bad_value("--keep", Phrase("cli-other-units-may-still-running").local()))
 }
 
 /// Returns the node with this name or id, and its status. The node must answer, because no other node can recover for it.
-async fn find_survivor(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode, GetStatusResponse), Failure> {
+async fn find_survivor(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode, GetStatusResponse)> {
     let results = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
     let mut answering = nodes.into_iter().zip(results).filter_map(|(node, answer)| Some((node, answer.ok()?)));
     let is_match = |status: &GetStatusResponse| status.node_name == wanted || status.node_id.to_string() == wanted;
@@ -101,7 +99,7 @@ async fn find_survivor(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode
 }
 
 /// Waits until the node is the leader in the new incarnation.
-async fn wait_until_leader(node: &AdminNode, incarnation: u32, session: &Session) -> Result<(), Failure> {
+async fn wait_until_leader(node: &AdminNode, incarnation: u32, session: &Session) -> Result<()> {
     let deadline = Instant::now() + Duration::from_secs(session.global.timeout);
     loop {
         if let Ok(status) = node.get_status().await
@@ -127,31 +125,22 @@ fn report(lang: Lang, node: &GetStatusResponse, response: &RecoverQuorumResponse
         }
     });
     let say = if done { text!("quorum-done", incarnation = response.incarnation) } else { text!("quorum-would-do") };
-    Report {
-        kind: "quorum_recovery",
-        head: Object::default(),
-        items: Items::One(
-            "quorum_recovery",
-            object! {
-                cluster_name: &str = &node.cluster_name,
-                node_id: u64 = node.node_id,
-                name: &str = &node.node_name,
-                recovered: bool = done,
-                incarnation: u32 = response.incarnation,
-                last_index: u64 = response.last_log_index,
-                last_write_at: Option<String> = time::rfc3339(response.last_write_ms),
-                voters: Vec<Object> = voters.collect(),
-            },
-        ),
-        table: Table::from_fields(
-            lang,
-            vec![
-                (Phrase("outcome"), lang.say(&say).into()),
-                (Phrase("node"), node.node_name.as_str().into()),
-                (Phrase("index"), response.last_log_index.to_string().into()),
-            ],
-        ),
-    }
+    let item = object! {
+        cluster_name: &str = &node.cluster_name,
+        node_id: u64 = node.node_id,
+        name: &str = &node.node_name,
+        recovered: bool = done,
+        incarnation: u32 = response.incarnation,
+        last_index: u64 = response.last_log_index,
+        last_write_at: Option<String> = time::rfc3339(response.last_write_ms),
+        voters: Vec<Object> = voters.collect(),
+    };
+    let fields = vec![
+        (Phrase("outcome"), lang.say(&say).into()),
+        (Phrase("node"), node.node_name.as_str().into()),
+        (Phrase("index"), response.last_log_index.to_string().into()),
+    ];
+    Report::one("quorum_recovery", "quorum_recovery", item, Table::from_fields(lang, fields))
 }
 
 #[cfg(test)]

@@ -15,9 +15,9 @@ pub(crate) mod samples;
 use super::status::gateway::unit_readiness_lines;
 use crate::certificates::operator_certificate;
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::monitoring::status::{ClusterStatus, NodePair, StatusProbe, describe_with_code};
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::reachability::try_port;
 use crate::session::{Session, context};
 use crate::time;
@@ -47,11 +47,11 @@ pub(crate) struct DoctorArgs {
     all: bool,
 }
 
-pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let context = context::resolve_context(&session.global)?.context;
     if session.out.style.framed && !session.out.format.is_json() {
-        session.out.print_note(&text!("health-asking", nodes = context.admin_endpoints.len()));
+        session.note(text!("health-asking", nodes = context.admin_endpoints.len()));
     }
     let diagnostics = Diagnostics {
         keys_outside_key_store: operator_certificate::keys_outside_key_store(session, &context),
@@ -69,11 +69,8 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         all_findings(&diagnostics).into_iter().partition(|it| !args.all && is_accepted(it));
     let mut report = report(&diagnostics, &findings, args.all, session.out.lang);
     report.table.footer.extend((!accepted.is_empty()).then(|| {
-        say!(
-            session.out.lang,
-            "todo-accepted-count",
-            count = BTreeSet::from_iter(accepted.iter().map(|it| (&it.id, &it.case))).len()
-        )
+        let count = BTreeSet::from_iter(accepted.iter().map(|it| (&it.id, &it.case))).len();
+        say!(session.out.lang, "todo-accepted-count", count)
     }));
     session.out.print_report(&report)?;
     let has_alarm = merge_status(&diagnostics).is_some_and(|status| status.has_alarm() || !status.faults.is_empty());
@@ -348,16 +345,13 @@ fn findings_report(findings: &[Finding], all: bool, lang: Lang) -> Report {
     let mut footer = vec![say!(lang, "health-looked", fine, attention, bad, unknown)];
     footer.extend(advice_lines(findings, lang).into_iter().map(|now| lang.say(&now)));
     let head = object! { ok: usize = fine, attention: usize = attention, bad: usize = bad, unknown: usize = unknown };
-    let columns = [Phrase("health-check"), Phrase("health-subject")].map(Column::left).into_iter();
-    let columns = columns.chain([
-        Column::left(Phrase("node")),
-        Column::left(Phrase("health-result")),
-        Column::left(Phrase("health-seen")),
-    ]);
-    Report {
-        kind: "doctor",
-        head,
-        items: Items::Many("checks", items.collect()),
-        table: Table { footer, ..Table::new(columns.collect(), rows.collect()) },
-    }
+    let heads = [
+        Phrase("health-check"),
+        Phrase("health-subject"),
+        Phrase("node"),
+        Phrase("health-result"),
+        Phrase("health-seen"),
+    ];
+    let table = Table::new(heads.map(Column::left).into(), rows.collect()).with_footer(footer);
+    Report::many("doctor", "checks", items, table).with_head(head)
 }

@@ -58,9 +58,7 @@ pub(crate) fn backup_state_cell(lang: Lang, computer: &Computer) -> Cell {
         (computer.late, Phrase("computer-late")),
     ];
     match troubles.into_iter().find(|(is, _)| *is && computer.state() != BackupState::Removed) {
-        Some((_, trouble)) if word == Phrase("computer-protected") => {
-            Cell { text: lang.localize(trouble).into(), tone: Tone::Bad }
-        }
+        Some((_, trouble)) if word == Phrase("computer-protected") => Cell::phrase(lang, trouble, Tone::Bad),
         Some((_, trouble)) => Cell { text: format!("{} ({text})", lang.localize(trouble)), tone: Tone::Bad },
         None => Cell { text, tone },
     }

@@ -27,7 +27,7 @@ pub(crate) use readiness::unserved_format_level_warning;
 pub(crate) use view::StatusFormatter;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
@@ -65,7 +65,7 @@ pub(crate) async fn run(
     args: StatusArgs,
     session: &Session,
     todo_summary: impl Future<Output = Option<String>>,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let mut todo_summary = std::pin::pin!(todo_summary);
     let (cluster, label) = session.admin_cluster_and_label()?;
     let known_nodes = crate::session::context::resolve_context(&session.global)?.context.nodes;
@@ -118,7 +118,7 @@ pub(crate) fn no_answer_failure(probes: &[StatusProbe], session: &Session) -> Fa
         plantao_messages::relay::lost_relay_advice(session.out.lang, relay)
             .lines()
             .for_each(|line| session.out.print_stderr(line));
-        session.out.print_stderr(&say!(session.out.lang, "relay-all-lost"));
+        session.warn(text!("relay-all-lost"));
     }
     Failure::Connect { why: first_error(probes) }
 }

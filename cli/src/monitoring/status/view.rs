@@ -60,35 +60,30 @@ impl ClusterStatus {
             .chain(self.claims_table(view.lang))
             .chain(messages.map(|say| view.lang.say(say)))
             .chain(staff)
-            .chain(locks)
-            .collect();
-        let table = Table {
-            title: Some(title),
-            footer,
-            ..Table::new(
-                vec![
-                    Column::left(Phrase("node")),
-                    Column::left(Phrase("role")),
-                    Column::left(Phrase("state")),
-                    Column::number(Phrase("lag")),
-                    Column::number(Phrase("health-rpo")),
-                    Column::number(Phrase("images")),
-                    Column::number(Phrase("clock")),
-                    Column::number(Phrase("certificate-left")),
-                    Column::left(Phrase("site")),
-                    Column::left(Phrase("country")).only_if_wide(),
-                    Column::left(Phrase("medium")),
-                    Column::number(Phrase("contact")).only_if_wide(),
-                    Column::number(Phrase("term")).only_if_wide(),
-                    Column::number(Phrase("applied")).only_if_wide(),
-                    Column::number(Phrase("committed")).only_if_wide(),
-                    Column::left(Phrase("engine")).only_if_wide(),
-                    Column::left(Phrase("version")).only_if_wide(),
-                    Column::left(Phrase("address")).only_if_wide(),
-                ],
-                self.nodes.iter().map(|node| node.row(self, view)).collect(),
-            )
-        };
+            .chain(locks);
+        let columns = vec![
+            Column::left(Phrase("node")),
+            Column::left(Phrase("role")),
+            Column::left(Phrase("state")),
+            Column::number(Phrase("lag")),
+            Column::number(Phrase("health-rpo")),
+            Column::number(Phrase("images")),
+            Column::number(Phrase("clock")),
+            Column::number(Phrase("certificate-left")),
+            Column::left(Phrase("site")),
+            Column::left(Phrase("country")).only_if_wide(),
+            Column::left(Phrase("medium")),
+            Column::number(Phrase("contact")).only_if_wide(),
+            Column::number(Phrase("term")).only_if_wide(),
+            Column::number(Phrase("applied")).only_if_wide(),
+            Column::number(Phrase("committed")).only_if_wide(),
+            Column::left(Phrase("engine")).only_if_wide(),
+            Column::left(Phrase("version")).only_if_wide(),
+            Column::left(Phrase("address")).only_if_wide(),
+        ];
+        let table = Table::new(columns, self.nodes.iter().map(|node| node.row(self, view)).collect())
+            .with_footer(footer)
+            .with_title(title);
         Report { kind: "status", head: self.json_head(word), items: self.json_items(view.now_ms), table }
     }
 

@@ -14,7 +14,7 @@ mod screen;
 pub(crate) use screen::samples::screens;
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result};
 use crate::monitoring::status::{ClusterStatus, StatusFormatter};
 use crate::monitoring::{health, status};
 use crate::session::Session;
@@ -42,7 +42,7 @@ const KEY_WAIT: Duration = Duration::from_millis(100);
 /// The most key presses that are queued.
 const KEYS_MAX: usize = 32;
 
-pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(session: &Session) -> Result<Exit> {
     // A terminal without frames is a dumb terminal, which would display the control characters.
     if session.out.format.is_json() || !session.out.style.framed || !io::stdin().is_terminal() {
         return Err(Failure::NeedsTerminal);
@@ -50,7 +50,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let mut model = ScreenModel::new(session.out.lang);
     let (sender, mut keys) = mpsc::channel(KEYS_MAX);
-    let mut terminate = signal(SignalKind::terminate()).map_err(|error| Failure::Other { why: error_chain(&error) })?;
+    let mut terminate = signal(SignalKind::terminate()).map_err(Failure::other)?;
     let mut terminal = TerminalGuard::open().map_err(Failure::from_output_error)?;
     // A keyboard read cannot be cancelled, so this thread ends by itself soon after the receiver is dropped.
     std::thread::spawn(move || read_keys(&sender));
@@ -83,7 +83,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
                 Some(poll_data) => {
                     poll_task = None;
                     next = Instant::now() + POLL_INTERVAL;
-                    update_model(&mut model, &poll_data.map_err(|error| Failure::Other { why: error_chain(&error) })?, session, &label);
+                    update_model(&mut model, &poll_data.map_err(Failure::other)?, session, &label);
                 }
             }
         }

@@ -4,19 +4,18 @@
 pub(crate) mod view;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::input;
 use crate::output::files;
 use crate::output::pages::{self, RunbookPage};
 use crate::session::calls::ClusterCalls;
-use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
 use clap::{Args, Subcommand};
 use plantao_messages::say;
 use plantao_net::id::Id;
 use plantao_proto::public::v1::declare_destroyed_request::Place;
 use plantao_proto::public::v1::{self, ErasurePlace, ErasureStage, PlaceKind, PlaceState};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 
 /// The largest erasure list that a node accepts.
@@ -92,7 +91,7 @@ enum Disposal {
     Stolen,
 }
 
-pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     let lang = session.out.lang;
     match command {
@@ -103,9 +102,9 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
         }
         ErasureCommand::Report { number, out } => show_erasure_report(number, out.as_deref(), &cluster, session).await,
         ErasureCommand::Cancel { number, yes } => {
-            session.confirm_yes_or_no(yes, &say!(lang, "erasure-ask-cancel", number))?;
+            session.confirm(yes, &text!("erasure-ask-cancel", number))?;
             let request = v1::CancelErasureRequest { header: None, number };
-            let written = cluster.cancel_erasure(&session.write_header(&WriteOptions::default())?, request).await?;
+            let written = cluster.cancel_erasure(&session.new_write_header()?, request).await?;
             session.print_list(&view::change_report(lang, "erasure.cancel", written.changed))
         }
         ErasureCommand::SaveList { out } => {
@@ -117,9 +116,9 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
         ErasureCommand::Stolen(args) => declare_disposal(args, Disposal::Stolen, session).await,
         ErasureCommand::Release { patient, yes } => {
             let patient_id = ids::resolve_patient_label(&cluster, &patient).await?.to_wire();
-            session.confirm_yes_or_no(yes, &say!(lang, "erasure-ask-release", patient))?;
+            session.confirm(yes, &text!("erasure-ask-release", patient))?;
             let request = v1::ReleasePatientRequest { header: None, patient_id };
-            let written = cluster.release_patient(&session.write_header(&WriteOptions::default())?, request).await?;
+            let written = cluster.release_patient(&session.new_write_header()?, request).await?;
             session.print_list(&view::change_report(lang, "erasure.release", written.changed))
         }
     }
@@ -130,11 +129,11 @@ async fn show_erasure_report(
     out: Option<&Path>,
     cluster: &ClusterCalls,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let signed = match cluster.erasure_report(number).await {
         // The number is the request's only field, so it must be the invalid value.
         Err(Failure::Invalid { .. }) => {
-            return Err(Failure::BadValue { field: "NUMBER", why: say!(session.out.lang, "erasure-no-report-yet") });
+            return Err(Failure::bad_value("NUMBER", say!(session.out.lang, "erasure-no-report-yet")));
         }
         signed => signed?,
     };
@@ -145,7 +144,7 @@ async fn show_erasure_report(
 }
 
 /// Replaces the file atomically, so that a crash leaves the older list.
-fn save_atomically(path: &Path, text: String) -> Result<(), Failure> {
+fn save_atomically(path: &Path, text: String) -> Result<()> {
     let named = path.file_name().and_then(|name| name.to_str()).zip(path.parent());
     let (file, directory) = named
         .ok_or_else(|| Failure::WriteFile { path: path.into(), source: std::io::ErrorKind::InvalidInput.into() })?;
@@ -154,17 +153,12 @@ fn save_atomically(path: &Path, text: String) -> Result<(), Failure> {
     pages::write_pages("erasure_list", directory, &[page], force).map(drop)
 }
 
-async fn load_erasure_list(
-    file: Option<&Path>,
-    yes: bool,
-    cluster: &ClusterCalls,
-    session: &Session,
-) -> Result<Exit, Failure> {
+async fn load_erasure_list(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let lang = session.out.lang;
     let list = file.map(|file| input::read_file(file, LIST_BYTES_MAX)).transpose()?;
     // A node would take an empty file as the declaration that no list exists.
     if list.as_ref().is_some_and(Vec::is_empty) {
-        return Err(Failure::BadValue { field: "FILE", why: Phrase("cli-erasure-list-empty").to_string() });
+        return Err(Failure::bad_value("FILE", Phrase("cli-erasure-list-empty")));
     }
     session.confirm_yes_or_no(
         yes,
@@ -177,7 +171,7 @@ async fn load_erasure_list(
     session.print_list(&view::erasure_list_loaded_report(&session.formatter(), &loaded))
 }
 
-async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Session) -> Result<Exit, Failure> {
+async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Session) -> Result<Exit> {
     let cluster = session.operator_cluster()?;
     let lang = session.out.lang;
     let (what, text) = match args.node {
@@ -196,12 +190,12 @@ async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Sess
     session.confirm_yes_or_no(args.yes, &question)?;
     let request =
         v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: disposal == Disposal::Stolen };
-    let written = cluster.declare_destroyed(&session.write_header(&WriteOptions::default())?, request).await?;
+    let written = cluster.declare_destroyed(&session.new_write_header()?, request).await?;
     session.print_list(&view::change_report(lang, action, written.changed))
 }
 
 /// Collects nodes and copies from the erasure reports, because only the reports name those that are out of use.
-async fn fetch_erasure_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Failure> {
+async fn fetch_erasure_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>> {
     let (_, erasures) = cluster.erasures().await?;
     let mut places = Vec::<ErasurePlace>::new();
     for erasure in erasures.iter().filter(|one| one.stage() == ErasureStage::Erased).take(REPORTS_MAX) {
@@ -215,7 +209,7 @@ async fn fetch_erasure_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace
 }
 
 /// Resolves a name. A replacement often has its predecessor's name, so the retired node or copy that awaits erasure wins.
-fn resolve_node_or_copy(what: Phrase, text: &str, places: &[ErasurePlace]) -> Result<Place, Failure> {
+fn resolve_node_or_copy(what: Phrase, text: &str, places: &[ErasurePlace]) -> Result<Place> {
     let is_node = |place: &ErasurePlace| place.kind() == PlaceKind::Node;
     let rank = |place: &ErasurePlace| (!place.in_use, place.state() == PlaceState::Waiting);
     // `backup status` shows the first eight digits of a copy's id.

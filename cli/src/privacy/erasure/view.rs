@@ -3,7 +3,7 @@
 use crate::backup::drill::view::verify_command_hint;
 use crate::output::json::report_as_of_fields;
 use crate::output::json::signed_files_json;
-use crate::output::{Cell, Column, Formatter, Items, Report, StateLabels, Table, Tone, ValueLabels, format_wait};
+use crate::output::{Cell, Formatter, Report, StateLabels, Table, Tone, ValueLabels, format_wait};
 use crate::session::ids;
 use crate::time::rfc3339_if_set;
 use plantao_json::{Object, object};
@@ -96,45 +96,33 @@ pub(super) fn list_report(
     all: &[Erasure],
 ) -> Report {
     let lang = reader.lang;
-    let row = |erasure: &Erasure| {
-        let state = match (lang.localize(stage_labels(erasure).phrase), stop_reason_labels(erasure)) {
-            (state, Some((_, why))) => format!("{state}: {}", lang.localize(why)),
-            (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
-                format!("{state}: {}", format_wait(erasure.minutes_left))
-            }
-            (state, None) => state.to_owned(),
-        };
-        let [opened, ended] =
-            [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.format_minute_if_set(ms, lang));
-        let number = erasure.number.to_string();
-        let count = erasure.patients.len().to_string();
-        [number, opened, lang.localize(erasure_basis_labels(erasure).phrase).to_owned(), count, state, ended]
-            .map(Cell::from)
-            .into()
-    };
-    let columns = vec![
-        Column::number(Phrase("erasure-erasure")),
-        Column::left(Phrase("start")),
-        Column::left(Phrase("erasure-basis")),
-        Column::number(Phrase("registrations")),
-        Column::left(Phrase("state")),
-        Column::left(Phrase("end")),
-    ];
+    let time = |ms| reader.zone.format_minute_if_set(ms, lang);
     let held_up = all.iter().filter(|one| !one.awaited_units.is_empty());
     let held_up = held_up
         .map(|one| say!(lang, "erasure-awaits-units", number = one.number, units = one.awaited_units.join(", ")));
-    let footer = held_up.chain(privacy.list_unchecked.then(|| say!(lang, "erasure-list-unchecked"))).collect();
+    let footer = held_up.chain(privacy.list_unchecked.then(|| say!(lang, "erasure-list-unchecked")));
     let head = object! {
         erased_keys: u64 = privacy.erased_keys,
         list_unchecked: bool = privacy.list_unchecked,
         ..report_as_of_fields(as_of),
     };
-    Report {
-        kind: "erasures",
-        head,
-        items: Items::Many("erasures", all.iter().map(to_json).collect()),
-        table: Table { footer, ..Table::new(columns, all.iter().map(row).collect()) },
-    }
+    let table = Table::of(all)
+        .number(Phrase("erasure-erasure"), |erasure| erasure.number.to_string())
+        .left(Phrase("start"), |erasure| time(erasure.opened_ms))
+        .left(Phrase("erasure-basis"), |erasure| lang.localize(erasure_basis_labels(erasure).phrase))
+        .number(Phrase("registrations"), |erasure| erasure.patients.len().to_string())
+        .left(Phrase("state"), |erasure| {
+            match (lang.localize(stage_labels(erasure).phrase), stop_reason_labels(erasure)) {
+                (state, Some((_, why))) => format!("{state}: {}", lang.localize(why)),
+                (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
+                    format!("{state}: {}", format_wait(erasure.minutes_left))
+                }
+                (state, None) => state.to_owned(),
+            }
+        })
+        .left(Phrase("end"), |erasure| time(erasure.ended_ms))
+        .with_footer(footer);
+    Report::many("erasures", "erasures", all.iter().map(to_json), table).with_head(head)
 }
 
 pub(super) fn erasure_report(
@@ -143,25 +131,6 @@ pub(super) fn erasure_report(
     files: Option<&[String; 3]>,
 ) -> Report {
     let lang = reader.lang;
-    let row = |place: &ErasurePlace| {
-        let StateLabels { phrase: state, tone, .. } = place_state_labels(place);
-        vec![
-            lang.localize(place_kind_labels(place.kind()).phrase).into(),
-            place.label.as_str().into(),
-            place_id(place).into(),
-            Cell::yes_or_no(lang, place.in_use),
-            Cell { text: lang.localize(state).to_owned(), tone },
-            reader.zone.format_minute_if_set(place.since_ms, lang).into(),
-        ]
-    };
-    let columns = vec![
-        Column::left(Phrase("kind")),
-        Column::left(Phrase("name")),
-        Column::left(Phrase("id")).only_if_wide(),
-        Column::left(Phrase("erasure-in-use")),
-        Column::left(Phrase("state")),
-        Column::left(Phrase("valid-from")),
-    ];
     let place = |place: &ErasurePlace| {
         object! {
             kind: &str = place_kind_labels(place.kind()).json_key,
@@ -181,14 +150,16 @@ pub(super) fn erasure_report(
         places: Vec<Object> = signed.places.iter().map(place).collect(),
         files: Option<Object> = files.map(signed_files_json),
     };
-    let footer =
-        next_steps(reader, signed).into_iter().chain(files.map(|files| verify_command_hint(lang, files))).collect();
-    Report {
-        kind: "erasure_report",
-        head: report_as_of_fields(signed.as_of.as_ref()),
-        items: Items::One("report", document),
-        table: Table { footer, ..Table::new(columns, signed.places.iter().map(row).collect()) },
-    }
+    let footer = next_steps(reader, signed).into_iter().chain(files.map(|files| verify_command_hint(lang, files)));
+    let table = Table::of(&signed.places)
+        .left(Phrase("kind"), |place| lang.localize(place_kind_labels(place.kind()).phrase))
+        .left(Phrase("name"), |place| &place.label)
+        .wide(Phrase("id"), place_id)
+        .left(Phrase("erasure-in-use"), |place| Cell::yes_or_no(lang, place.in_use))
+        .left(Phrase("state"), |place| place_state_labels(place).cell(lang))
+        .left(Phrase("valid-from"), |place| reader.zone.format_minute_if_set(place.since_ms, lang))
+        .with_footer(footer);
+    Report::one("erasure_report", "report", document, table).as_of(signed.as_of.as_ref())
 }
 
 fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<String> {
@@ -212,12 +183,8 @@ fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<
             (true, false) => say!(lang, "erasure-copy-waits", name = place.label),
             (false, _) => {
                 let flag = if is_node { "--node" } else { "--copy" };
-                say!(
-                    lang,
-                    "erasure-unused-waits",
-                    name = place.label,
-                    command = format!("plantao erasure destroyed {flag} {}", place_id(place))
-                )
+                let command = format!("plantao erasure destroyed {flag} {}", place_id(place));
+                say!(lang, "erasure-unused-waits", name = place.label, command)
             }
         });
     }
@@ -232,15 +199,9 @@ fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<
 }
 
 pub(super) fn erasure_list_saved_report(lang: Lang, file: &str) -> Report {
-    Report {
-        kind: "erasure_list",
-        head: Object::default(),
-        items: Items::One("list", object! { file: &str = file }),
-        table: Table {
-            footer: vec![say!(lang, "erasure-keep-list")],
-            ..Table::from_fields(lang, vec![(Phrase("file"), file.into())])
-        },
-    }
+    let table =
+        Table::from_fields(lang, vec![(Phrase("file"), file.into())]).with_footer([say!(lang, "erasure-keep-list")]);
+    Report::one("erasure_list", "list", object! { file: &str = file }, table)
 }
 
 pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadErasureListResponse) -> Report {
@@ -255,32 +216,21 @@ pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadEr
     let mut footer = Vec::from_iter((!verified && !erasures.is_empty()).then(|| say!(lang, "erasure-doubted")));
     footer.extend((*hidden > 0).then(|| say!(lang, "erasure-changed-since-restore", count = *hidden)));
     let until = rfc3339_if_set(*until_ms);
-    Report {
-        kind: "erasure_list_loaded",
-        head: Object::default(),
-        items: Items::One(
-            "list",
-            object! {
-                verified: bool = *verified,
-                until: Option<String> = until,
-                erasures: &[u32] = erasures,
-                patients: u32 = *patients,
-                hidden: u32 = *hidden,
-            },
-        ),
-        table: Table { footer, ..Table::from_fields(lang, fields) },
-    }
+    let item = object! {
+        verified: bool = *verified,
+        until: Option<String> = until,
+        erasures: &[u32] = erasures,
+        patients: u32 = *patients,
+        hidden: u32 = *hidden,
+    };
+    Report::one("erasure_list_loaded", "list", item, Table::from_fields(lang, fields).with_footer(footer))
 }
 
 /// Reports the result of a write about erasures or retention.
 pub(crate) fn change_report(lang: Lang, action: &str, changed: bool) -> Report {
     let outcome = lang.localize(if changed { Phrase("confirmed") } else { Phrase("already-so") });
-    Report {
-        kind: "privacy_change",
-        head: Object::default(),
-        items: Items::One("change", object! { action: &str = action, changed: bool = changed }),
-        table: Table::from_fields(lang, vec![(Phrase("outcome"), outcome.into())]),
-    }
+    let table = Table::from_fields(lang, vec![(Phrase("outcome"), outcome.into())]);
+    Report::one("privacy_change", "change", object! { action: &str = action, changed: bool = changed }, table)
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ pub(super) mod view;
 use super::actors;
 use super::view::{PrivacyWriteResult, SignedFiles, spreadsheet_report};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::files::{PrivateOutputFile, write_failure};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
@@ -17,7 +17,7 @@ use plantao_messages::say;
 use plantao_privacy::{list_affected_patients, spreadsheets, theft};
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, IncidentScope};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 
 /// The 4,000 characters of an entry, at four bytes each.
@@ -198,7 +198,7 @@ impl IncidentDecisionArg {
     }
 }
 
-pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<Exit> {
     let cluster = &session.cluster_without_provisional()?;
     let done_ms =
         if let IncidentCommand::Decide { at: Some(at), .. } = &command { session.zone.parse_past(at)? } else { 0 };
@@ -247,7 +247,7 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
                     .iter()
                     .for_each(|line| session.print_hint(line));
             }
-            session.confirm_yes_or_no(yes, &say!(session.out.lang, "privacy-ask-close", number = entry.number))?;
+            session.confirm(yes, &text!("privacy-ask-close", number = entry.number))?;
             ("incident.close", entry, Step::Decision(IncidentDecision::Closed.into()))
         }
     };
@@ -255,11 +255,11 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
     print_change_report(action, entry.number, changed, cluster, session).await
 }
 
-async fn fetch_incident(number: u32, cluster: &ClusterCalls) -> Result<v1::GetIncidentResponse, Failure> {
+async fn fetch_incident(number: u32, cluster: &ClusterCalls) -> Result<v1::GetIncidentResponse> {
     Ok(cluster.client().get_incident(v1::GetIncidentRequest { read: Some(cluster.read_options()), number }).await?)
 }
 
-async fn open_incident(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn open_incident(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let OpenArgs { title, known, practice, alert, write } = args;
     let known_ms = known.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
     let header = session.write_header(&write)?;
@@ -277,7 +277,7 @@ async fn append_entry(
     done_ms: i64,
     cluster: &ClusterCalls,
     session: &Session,
-) -> Result<bool, Failure> {
+) -> Result<bool> {
     let text = match args.text.as_deref() {
         Some("-") => input::read_stdin(TEXT_BYTES_MAX)?,
         text => text.unwrap_or_default().to_owned(),
@@ -304,7 +304,7 @@ async fn print_change_report(
     changed: bool,
     cluster: &ClusterCalls,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let lang = session.out.lang;
     let mut next = Vec::new();
     if !session.out.format.is_json()
@@ -317,17 +317,14 @@ async fn print_change_report(
 }
 
 impl ScopeArgs {
-    async fn resolve_step(self, cluster: &ClusterCalls, session: &Session) -> Result<Step, Failure> {
+    async fn resolve_step(self, cluster: &ClusterCalls, session: &Session) -> Result<Step> {
         let zone = &session.zone;
         let end =
             |text: String| zone.parse_day_range(&text).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse_past(&text));
         let to_ms = self.until.map_or(Ok(time::now_ms()), end)?;
         let from_ms = self.from.map_or(Ok(0), |text| zone.parse_past(&text))?;
         if to_ms <= from_ms {
-            return Err(Failure::BadValue {
-                field: "--until",
-                why: Phrase("server-period-ends-before-begins").to_string(),
-            });
+            return Err(Failure::bad_value("--until", Phrase("server-period-ends-before-begins")));
         }
         let known = if self.actor.is_empty() { Vec::new() } else { actors::list_actors(cluster).await? };
         let matches = self.actor.iter().map(|name| actors::find_actor(&known, name).map(|actor| actor.id.clone()));
@@ -342,7 +339,7 @@ async fn output_affected_patients(
     to: Option<&Path>,
     cluster: &ClusterCalls,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let file = to.map(PrivateOutputFile::create).transpose()?;
     let lang = session.out.lang;
     let patients = list_affected_patients(cluster.with_timeout().client(), number).await?;
@@ -357,7 +354,7 @@ fn output_draft_notices(
     out: Option<&Path>,
     file: &v1::GetIncidentResponse,
     session: &Session,
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     let files = SignedFiles::write(out, &format!("incident-{number}"), file.report.as_ref())?;
     let all = [
         (RecipientArg::Regulator, "authority", &file.authority_draft),

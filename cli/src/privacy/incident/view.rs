@@ -1,8 +1,7 @@
 //! Incidents, their affected patients and their drafts as tables and as JSON.
 
 use super::theft_view;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone, ValueLabels};
+use crate::output::{Cell, Column, Formatter, Report, Table, Tone, ValueLabels};
 use crate::privacy::view::{SignedFiles, cell_with_tone, format_day, none_if_default};
 use crate::session::ids;
 use crate::time::{format_birth_date, rfc3339_if_set};
@@ -170,32 +169,17 @@ pub(super) fn next_steps(lang: Lang, file: &GetIncidentResponse) -> Vec<String> 
 
 pub(in crate::privacy) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, incidents: &[Incident]) -> Report {
     let lang = reader.lang;
-    let row = |incident: &Incident| {
-        vec![
-            incident.number.to_string().into(),
-            incident.title.as_str().into(),
-            Cell::yes_or_no(lang, incident.practice),
-            reader.zone.format_minute_if_set(incident.known_ms, lang).into(),
-            format_day(lang, &incident.due_day).into(),
-            incident.affected.map(|count| count.patients.to_string()).unwrap_or_default().into(),
-            state_cell(lang, incident),
-        ]
-    };
-    let columns = vec![
-        Column::number(Phrase("privacy-number")),
-        Column::left(Phrase("privacy-title")),
-        Column::left(Phrase("privacy-practice")),
-        Column::left(Phrase("privacy-known")),
-        Column::left(Phrase("privacy-deadline")),
-        Column::number(Phrase("privacy-patients")),
-        Column::left(Phrase("state")),
-    ];
-    Report {
-        kind: "incidents",
-        head: report_as_of_fields(as_of),
-        items: Items::Many("incidents", incidents.iter().map(to_json).collect()),
-        table: Table::new(columns, incidents.iter().map(row).collect()),
-    }
+    let table = Table::of(incidents)
+        .number(Phrase("privacy-number"), |incident| incident.number.to_string())
+        .left(Phrase("privacy-title"), |incident| &incident.title)
+        .left(Phrase("privacy-practice"), |incident| Cell::yes_or_no(lang, incident.practice))
+        .left(Phrase("privacy-known"), |incident| reader.zone.format_minute_if_set(incident.known_ms, lang))
+        .left(Phrase("privacy-deadline"), |incident| format_day(lang, &incident.due_day))
+        .number(Phrase("privacy-patients"), |incident| {
+            incident.affected.map(|count| count.patients.to_string()).unwrap_or_default()
+        })
+        .left(Phrase("state"), |incident| state_cell(lang, incident));
+    Report::many("incidents", "incidents", incidents.iter().map(to_json), table).as_of(as_of)
 }
 
 fn entry_json(entry: &IncidentEntry) -> Object {
@@ -275,24 +259,18 @@ pub(in crate::privacy) fn file(
     let findings = file.theft.iter().flat_map(|theft| theft_view::theft_lines(reader, theft, lost)).collect();
     let theft = file.theft.as_ref().map(|theft| theft_view::to_json(theft, lost));
     let parts = [findings, history, advice].into_iter().filter(|lines| !lines.is_empty());
-    let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
+    let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines));
     let missing = Vec::from_iter(file.missing.iter().map(|wire| incident_phase_labels(*wire).json_key));
     let entries: Vec<Object> = file.entries.iter().map(entry_json).collect();
-    Report {
-        kind: "incident",
-        head: report_as_of_fields(file.as_of.as_ref()),
-        items: Items::One(
-            "file",
-            object! {
-                incident: Object = to_json(incident),
-                entries: Vec<Object> = entries,
-                missing: &[&str] = &missing,
-                theft: Option<Object> = theft,
-                files: Option<Object> = files.to_json(),
-            },
-        ),
-        table: Table { footer, ..Table::from_fields(lang, fields) },
-    }
+    let item = object! {
+        incident: Object = to_json(incident),
+        entries: Vec<Object> = entries,
+        missing: &[&str] = &missing,
+        theft: Option<Object> = theft,
+        files: Option<Object> = files.to_json(),
+    };
+    let table = Table::from_fields(lang, fields).with_footer(footer);
+    Report::one("incident", "file", item, table).as_of(file.as_of.as_ref())
 }
 
 pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[AffectedPatient]) -> Report {
@@ -324,12 +302,8 @@ pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[Affec
         Vec::from([Phrase("name"), Phrase("birth-date"), Phrase("phones"), Phrase("email")].map(Column::left));
     // Scripts find the id in the fifth column.
     columns.extend([Column::left(Phrase("id")).only_if_wide(), Column::left(Phrase("privacy-civil-name"))]);
-    Report {
-        kind: "affected_patients",
-        head: Object::default(),
-        items: Items::Many("patients", patients.iter().map(value).collect()),
-        table: Table::new(columns, patients.iter().map(row).collect()),
-    }
+    let table = Table::new(columns, patients.iter().map(row).collect());
+    Report::many("affected_patients", "patients", patients.iter().map(value), table)
 }
 
 /// The draft of one notice.
@@ -345,7 +319,8 @@ pub(in crate::privacy) fn notice_drafts_report(lang: Lang, drafts: &[NoticeDraft
     let written = drafts.iter().filter_map(|draft| Some((Phrase("file"), draft.file.clone()?.into())));
     let shown: Vec<&str> =
         drafts.iter().filter(|draft| draft.file.is_none()).map(|draft| draft.text.trim_end()).collect();
-    let footer = shown.join("\n\n-----\n\n").lines().map(str::to_owned).chain(files.verify_hint(lang)).collect();
+    let text = shown.join("\n\n-----\n\n");
+    let footer = text.lines().map(str::to_owned).chain(files.verify_hint(lang));
     let value = |draft: &NoticeDraft<'_>| {
         object! {
             recipient: &str = draft.recipient,
@@ -353,10 +328,7 @@ pub(in crate::privacy) fn notice_drafts_report(lang: Lang, drafts: &[NoticeDraft
             file: Option<&str> = draft.file.as_deref(),
         }
     };
-    Report {
-        kind: "incident_drafts",
-        head: object! { files: Option<Object> = files.to_json() },
-        items: Items::Many("drafts", drafts.iter().map(value).collect()),
-        table: Table { footer, ..Table::from_fields(lang, written.collect()) },
-    }
+    let head = object! { files: Option<Object> = files.to_json() };
+    let table = Table::from_fields(lang, written.collect()).with_footer(footer);
+    Report::many("incident_drafts", "drafts", drafts.iter().map(value), table).with_head(head)
 }

@@ -4,7 +4,7 @@
 use super::recovery_key;
 use super::recovery_key::UnitsWithRootKey;
 use crate::certificates::operator_certificate;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::context::contexts_file_failure;
 use crate::session::{Session, context};
 use crate::{input, time};
@@ -57,15 +57,15 @@ pub(super) async fn update_ca_after_rotation(
     mut recovery_keys: RecoveryKeys<'_>,
     units: &UnitsWithRootKey<'_>,
     session: &Session,
-) -> Result<CaDriveState, Failure> {
+) -> Result<CaDriveState> {
     let is_lost = matches!(cause, RotationCause::PaperLost | RotationCause::StickLost);
     let context = context::resolve_context(&session.global)?.context;
     let known_directory = given.map(Path::to_owned).or(context.ca_directory);
     if let Some(directory) = known_directory.as_deref().filter(|directory| holds_ca(directory)) {
         let ca = CertificateAuthority::open(directory)?;
         if ca.cluster().as_str() != context.cluster {
-            let why = text!("cli-cluster-not", cluster = ca.cluster(), cluster2 = context.cluster).to_string();
-            return Err(Failure::BadValue { field: "--dir", why });
+            let why = text!("cli-cluster-not", cluster = ca.cluster(), cluster2 = context.cluster);
+            return Err(Failure::bad_value("--dir", why));
         }
         if !ca.is_protected() {
             return Ok(CaDriveState::Unprotected(directory.to_owned()));
@@ -98,11 +98,7 @@ pub(super) async fn update_ca_after_rotation(
 }
 
 impl RecoveryKeys<'_> {
-    async fn read_checked_new_key(
-        &mut self,
-        units: &UnitsWithRootKey<'_>,
-        session: &Session,
-    ) -> Result<Passphrase, Failure> {
+    async fn read_checked_new_key(&mut self, units: &UnitsWithRootKey<'_>, session: &Session) -> Result<Passphrase> {
         let new = match self.new.take() {
             Some(new) => new,
             None => units.read_checked_key(self.new_file, &say!(session.out.lang, "keys-ask-new"), None).await?,
@@ -118,7 +114,7 @@ async fn reencrypt_ca(
     recovery_keys: &mut RecoveryKeys<'_>,
     units: &UnitsWithRootKey<'_>,
     session: &Session,
-) -> Result<Option<CaDriveState>, Failure> {
+) -> Result<Option<CaDriveState>> {
     let new = recovery_keys.read_checked_new_key(units, session).await?;
     let changed = match ca.change_passphrase(recovery_keys.former.as_deref().map(Passphrase::new).as_ref(), &new) {
         Err(pki::Error::Locked) if cause == RotationCause::PaperLost || !session.may_prompt() => return Ok(None),
@@ -146,9 +142,7 @@ fn holds_ca(directory: &Path) -> bool {
 }
 
 /// Returns the nodes that answer, each with its certificate.
-async fn fetch_node_certificates(
-    session: &Session,
-) -> Result<(Cluster, Vec<(AdminNode, GetCertificateResponse)>), Failure> {
+async fn fetch_node_certificates(session: &Session) -> Result<(Cluster, Vec<(AdminNode, GetCertificateResponse)>)> {
     let cluster = session.admin_cluster()?;
     let nodes = cluster.admin_nodes().to_vec();
     let results =
@@ -159,7 +153,7 @@ async fn fetch_node_certificates(
     if nodes.is_empty() { Err(Failure::NoLeader) } else { Ok((cluster, nodes)) }
 }
 
-fn describe_former_ca(nodes: &[(AdminNode, GetCertificateResponse)], session: &Session) -> Result<FormerCa, Failure> {
+fn describe_former_ca(nodes: &[(AdminNode, GetCertificateResponse)], session: &Session) -> Result<FormerCa> {
     let context = context::resolve_context(&session.global)?.context;
     let shown = || nodes.iter().map(|(_, shown)| shown);
     Ok(FormerCa {
@@ -176,7 +170,7 @@ async fn adopt_certificates(
     cluster: &Cluster,
     nodes: &[(AdminNode, GetCertificateResponse)],
     session: &Session,
-) -> Result<CaDriveState, Failure> {
+) -> Result<CaDriveState> {
     let mut records = certificates_in_use(&cluster.certificates().await?, time::now_ms());
     for (node, shown) in nodes {
         let marks = records.iter().find(|record| record.serial == shown.serial).map(|record| record.marks.clone());
@@ -230,15 +224,14 @@ fn record_web_app_fingerprint(records: &mut [IssuedCertificate], identity: &str,
     }
 }
 
-fn save_ca_directory(directory: &Path, session: &Session) -> Result<(), Failure> {
+fn save_ca_directory(directory: &Path, session: &Session) -> Result<()> {
     let path = context::contexts_path(&session.global)?;
-    let mut contexts = ContextsFile::load(&path).map_err(|error| contexts_file_failure(&error))?;
-    let (used, _) =
-        contexts.get(session.global.context.as_deref(), &path).map_err(|error| contexts_file_failure(&error))?;
+    let mut contexts = ContextsFile::load(&path).map_err(contexts_file_failure)?;
+    let (used, _) = contexts.get(session.global.context.as_deref(), &path).map_err(contexts_file_failure)?;
     if let Some(stored) = contexts.contexts.get_mut(&used) {
         stored.ca_directory = std::path::absolute(directory).ok();
     }
-    contexts.save(&path).map_err(|error| contexts_file_failure(&error))
+    contexts.save(&path).map_err(contexts_file_failure)
 }
 
 #[cfg(test)]

@@ -7,16 +7,16 @@ pub(crate) mod view;
 
 use crate::backup::computer;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::output::Report;
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
-use crate::session::options::WriteOptions;
 use ca_drive::CaDriveState;
 use clap::Subcommand;
 use plantao_client::Id;
 use plantao_messages::say;
 use plantao_proto::public::v1::{CancelRotationRequest, Keys, Rotation, RotationStage};
+use plantao_text::text;
 use recovery_key::UnitsWithRootKey;
 use std::path::{Path, PathBuf};
 
@@ -40,7 +40,7 @@ pub(crate) enum KeysCommand {
     },
 }
 
-pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit> {
     let cluster = session.operator_cluster()?;
     match command {
         KeysCommand::Rotate(args) => return Box::pin(rotate::run(&args, &cluster, session)).await,
@@ -67,23 +67,20 @@ async fn keys_status_report(
     ca_drive: Option<&CaDriveState>,
     cluster: &ClusterCalls,
     session: &Session,
-) -> Result<Report, Failure> {
+) -> Result<Report> {
     let computers = computer::list_active_computers(cluster).await?.into_iter();
     let expired: Vec<String> = computers.filter(|one| one.account_expired).map(|one| one.name).collect();
     Ok(view::status_report(&session.formatter(), keys, ca_drive, &expired))
 }
 
-async fn check_recovery_key(file: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
+async fn check_recovery_key(file: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<()> {
     let keys = fetch_keys(cluster).await?;
-    session.print_hint(&say!(
-        session.out.lang,
-        "keys-paper-in-use",
-        name = session.formatter().recovery_key_name(keys.epoch, keys.paper_made_ms)
-    ));
+    let name = session.formatter().recovery_key_name(keys.epoch, keys.paper_made_ms);
+    session.hint(text!("keys-paper-in-use", name));
     UnitsWithRootKey::new(&keys, session)
         .read_checked_key(file, &say!(session.out.lang, "install-ask-paper"), None)
         .await?;
-    session.print_hint(&say!(session.out.lang, "keys-paper-fits"));
+    session.hint(text!("keys-paper-fits"));
     Ok(())
 }
 
@@ -93,19 +90,19 @@ pub(crate) async fn confirm_person_with_recovery_key(
     file: Option<&Path>,
     cluster: &ClusterCalls,
     session: &Session,
-) -> Result<(), Failure> {
+) -> Result<()> {
     let mut units = UnitsWithRootKey::new(&fetch_keys(cluster).await?, session);
     units.person_to_confirm = Some(person);
     units.read_checked_key(file, &say!(session.out.lang, "install-ask-paper"), None).await.map(drop)
 }
 
-async fn fetch_keys(cluster: &ClusterCalls) -> Result<Keys, Failure> {
+async fn fetch_keys(cluster: &ClusterCalls) -> Result<Keys> {
     Ok(cluster.privacy_state().await?.keys.unwrap_or_default())
 }
 
-async fn cancel_rotation(rotation: &Rotation, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
+async fn cancel_rotation(rotation: &Rotation, cluster: &ClusterCalls, session: &Session) -> Result<()> {
     let request = CancelRotationRequest { header: None, rotation_id: rotation.id.clone() };
-    cluster.cancel_rotation(&session.write_header(&WriteOptions::default())?, request).await.map(drop)
+    cluster.cancel_rotation(&session.new_write_header()?, request).await.map(drop)
 }
 
 fn is_before_key_switch(rotation: &Rotation) -> bool {

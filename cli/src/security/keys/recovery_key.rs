@@ -1,14 +1,14 @@
 //! Passes recovery keys between the operator and a unit's node. No other file sends a recovery key.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::input;
+use crate::output::files::write_failure;
 use crate::session::Session;
 use futures_util::future::join_all;
 use plantao_client::{AdminNode, Error, Id};
-use plantao_messages::say;
 use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
 use plantao_proto::public::v1::Keys;
-use plantao_text::{Phrase, code};
+use plantao_text::{Phrase, code, text};
 use std::fs::{File, OpenOptions, Permissions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
@@ -35,17 +35,14 @@ impl<'a> UnitsWithRootKey<'a> {
     }
 
     /// Proposes a rotation to these units. The request is not retried, because a retry would conflict with its own proposal.
-    pub(super) async fn propose_rotation(
-        &self,
-        request: ProposeRotationRequest,
-    ) -> Result<ProposeRotationResponse, Failure> {
+    pub(super) async fn propose_rotation(&self, request: ProposeRotationRequest) -> Result<ProposeRotationResponse> {
         let request = ProposeRotationRequest { units: self.node_ids.clone(), ..request };
         let node = self.choose_unit(Instant::now() + self.session.timeout()).await?;
         node.propose_rotation(request).await.map_err(Failure::from_admin_error)
     }
 
     /// Has a unit check the recovery key of the `proposed` rotation, or else the current recovery key.
-    pub(super) async fn check_recovery_key(&self, recovery_key: &str, proposed: Option<&[u8]>) -> Result<(), Failure> {
+    pub(super) async fn check_recovery_key(&self, recovery_key: &str, proposed: Option<&[u8]>) -> Result<()> {
         let rotation_id = proposed.unwrap_or_default().to_vec().into();
         let confirm_person_id = self.person_to_confirm.map(Id::to_wire).unwrap_or_default();
         let request = CheckPaperRequest { paper: recovery_key.to_owned(), rotation_id, confirm_person_id };
@@ -68,13 +65,13 @@ impl<'a> UnitsWithRootKey<'a> {
         file: Option<&Path>,
         question: &str,
         proposed: Option<&[u8]>,
-    ) -> Result<String, Failure> {
+    ) -> Result<String> {
         let mut tries = 1;
         loop {
             let recovery_key = read_recovery_key(file, question, self.session)?;
             match self.check_recovery_key(&recovery_key, proposed).await {
                 Err(failure) if file.is_none() && is_wrong_recovery_key(&failure) && tries < TRIES_MAX => {
-                    self.session.out.print_stderr(&say!(self.session.out.lang, "keys-does-not-fit"));
+                    self.session.warn(text!("keys-does-not-fit"));
                     tries += 1;
                 }
                 checked => return checked.map(|()| recovery_key),
@@ -83,7 +80,7 @@ impl<'a> UnitsWithRootKey<'a> {
     }
 
     /// Chooses the most up-to-date unit with the root key. Retries, because a unit may briefly lack the key after a switch.
-    async fn choose_unit(&self, until: Instant) -> Result<AdminNode, Failure> {
+    async fn choose_unit(&self, until: Instant) -> Result<AdminNode> {
         let nodes = self.session.admin_cluster()?.admin_nodes().to_vec();
         loop {
             let results = join_all(nodes.iter().map(AdminNode::get_status)).await;
@@ -105,7 +102,7 @@ pub(super) fn is_wrong_recovery_key(failure: &Failure) -> bool {
 }
 
 /// Reads a recovery key from the file, or else from the terminal. Refuses an empty file, which a node would take for a lost key.
-pub(super) fn read_recovery_key(file: Option<&Path>, question: &str, session: &Session) -> Result<String, Failure> {
+pub(super) fn read_recovery_key(file: Option<&Path>, question: &str, session: &Session) -> Result<String> {
     let field = "--recovery-file";
     let text = match file {
         Some(file) => input::read_text_file(file, RECOVERY_KEY_BYTES_MAX)?,
@@ -116,7 +113,7 @@ pub(super) fn read_recovery_key(file: Option<&Path>, question: &str, session: &S
         }
     };
     if text.trim().is_empty() {
-        return Err(Failure::BadValue { field, why: Phrase("cli-recovery-key-empty").to_string() });
+        return Err(Failure::bad_value(field, Phrase("cli-recovery-key-empty")));
     }
     Ok(text.trim().to_owned())
 }
@@ -134,11 +131,10 @@ pub(super) struct NewRecoveryKeyFile<'a> {
 
 impl<'a> NewRecoveryKeyFile<'a> {
     /// Creates the file, or reuses the empty file that an interrupted run has left.
-    pub(super) fn reserve(path: &'a Path) -> Result<Self, Failure> {
+    pub(super) fn reserve(path: &'a Path) -> Result<Self> {
         let is_free = path.symlink_metadata().ok().is_none_or(|found| found.is_file() && found.len() == 0);
         if !is_free || path == Path::new("-") {
-            let why = Phrase("cli-file-in-use").to_string();
-            return Err(Failure::BadValue { field: "--new-recovery-file", why });
+            return Err(Failure::bad_value("--new-recovery-file", Phrase("cli-file-in-use")));
         }
         let open = || {
             let file = OpenOptions::new().append(true).create(true).mode(0o600).open(path)?;
@@ -148,11 +144,11 @@ impl<'a> NewRecoveryKeyFile<'a> {
             }
             Ok(Self { path, file })
         };
-        open().map_err(|source| Failure::WriteFile { path: path.to_owned(), source })
+        open().map_err(write_failure(path))
     }
 
     /// Writes the recovery key, and syncs both the file and its directory.
-    pub(super) fn write(mut self, recovery_key: &str) -> Result<(), Failure> {
+    pub(super) fn write(mut self, recovery_key: &str) -> Result<()> {
         let mut write = || -> io::Result<()> {
             self.file.write_all(format!("{recovery_key}\n").as_bytes())?;
             self.file.sync_all()?;

@@ -10,7 +10,7 @@ use super::view::short_id;
 use super::{ca_drive, cancel_rotation, fetch_keys, is_before_key_switch, keys_status_report, recovery_key, view};
 use crate::backup::computer;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::input;
 use crate::monitoring::todo;
 use crate::session::Session;
@@ -20,7 +20,7 @@ use plantao_messages::say;
 use plantao_net::pki::Passphrase;
 use plantao_proto::admin::v1::ProposeRotationRequest;
 use plantao_proto::public::v1::{Keys, Rotation, RotationCause, RotationStage};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -61,11 +61,10 @@ struct RotationRun<'a> {
     recovery_keys: RecoveryKeys<'a>,
 }
 
-pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let new_file = args.new_recovery_file.as_deref();
     if new_file.is_none() && !session.may_prompt() {
-        let why = Phrase("cli-without-terminal-name-file-for-new").to_string();
-        return Err(Failure::BadValue { field: "--new-recovery-file", why });
+        return Err(Failure::bad_value("--new-recovery-file", Phrase("cli-without-terminal-name-file-for-new")));
     }
     let former = args
         .recovery_file
@@ -95,7 +94,7 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
 
 impl RotationRun<'_> {
     /// Begins or resumes a rotation, and returns its id once the new recovery key has been typed back.
-    async fn begin_or_resume(&mut self, keys: Keys) -> Result<Vec<u8>, Failure> {
+    async fn begin_or_resume(&mut self, keys: Keys) -> Result<Vec<u8>> {
         let Some(rotation) = &keys.rotation else { return self.begin_rotation(&keys, None).await };
         if is_before_key_switch(rotation) && rotation.cause() == RotationCause::NotExposed && !self.args.not_exposed {
             return Err(Failure::Other { why: say!(self.session.out.lang, "keys-only-paper-under-way") });
@@ -106,11 +105,7 @@ impl RotationRun<'_> {
             RotationStage::Done if self.wants_new_rotation(rotation)? => return self.begin_rotation(&keys, None).await,
             RotationStage::AwaitsPaper => {
                 if !self.ask_for_proposed_key(rotation, &units).await? {
-                    self.session.out.print_stderr(&say!(
-                        self.session.out.lang,
-                        "keys-starts-anew",
-                        id = short_id(rotation)
-                    ));
+                    self.session.warn(text!("keys-starts-anew", id = short_id(rotation)));
                     return self.begin_rotation(&keys, Some(rotation)).await;
                 }
             }
@@ -121,7 +116,7 @@ impl RotationRun<'_> {
 
     /// Whether to begin a rotation after a finished one. The same command line only completes the old one; a new key file begins
     /// another.
-    fn wants_new_rotation(&self, last: &Rotation) -> Result<bool, Failure> {
+    fn wants_new_rotation(&self, last: &Rotation) -> Result<bool> {
         let lang = self.session.out.lang;
         let time = self.session.zone.format_minute(last.ended_ms, lang);
         let wants = match self.recovery_keys.new_file {
@@ -134,13 +129,13 @@ impl RotationRun<'_> {
             None => input::ask_yes_no(&say!(lang, "keys-ask-again", time))?,
         };
         if !wants {
-            self.session.print_hint(&say!(lang, "keys-not-begun", time));
+            self.session.hint(text!("keys-not-begun", time));
         }
         Ok(wants)
     }
 
     /// `abandoned` is an earlier proposal whose recovery key nobody has.
-    async fn begin_rotation(&mut self, keys: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>, Failure> {
+    async fn begin_rotation(&mut self, keys: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>> {
         let args = self.args;
         let session = self.session;
         let lang = self.session.out.lang;
@@ -148,7 +143,7 @@ impl RotationRun<'_> {
         let computers: Vec<String> =
             computer::list_active_computers(self.cluster).await?.into_iter().map(|one| one.name).collect();
         if !computers.is_empty() && !args.not_exposed {
-            session.print_hint(&say!(lang, "computer-rotation-stops", names = computers.join(", ")));
+            session.hint(text!("computer-rotation-stops", names = computers.join(", ")));
         }
         if args.not_exposed {
             // Warns of removed servers that left with the root key, because they contradict `--not-exposed`.
@@ -158,7 +153,7 @@ impl RotationRun<'_> {
             }
         }
         let (_, label) = session.admin_cluster_and_label()?;
-        session.confirm_yes_or_no(args.yes, &say!(lang, "keys-ask-begin", label))?;
+        session.confirm(args.yes, &text!("keys-ask-begin", label))?;
         let units = UnitsWithRootKey::new(keys, session);
         if !args.recovery_key_lost && self.recovery_keys.former.is_none() {
             self.recovery_keys.former =
@@ -179,17 +174,14 @@ impl RotationRun<'_> {
         let proposed = units.propose_rotation(request).await?;
         match file {
             Some(file) => file.write(&proposed.paper)?,
-            None => session.out.print_stderr(&say!(lang, "install-paper", phrase = proposed.paper)),
+            None => session.warn(text!("install-paper", phrase = proposed.paper)),
         }
         if let Some(path) = self.recovery_keys.new_file {
-            session.print_hint(&say!(lang, "keys-paper-in-file", file = path.display()));
+            session.hint(text!("keys-paper-in-file", file = path.display()));
         }
         let number = super::fetch_keys(self.cluster).await?.epoch + 1;
-        session.print_hint(&say!(
-            lang,
-            "keys-write-on-paper",
-            name = session.formatter().recovery_key_name(number, crate::time::now_ms())
-        ));
+        let name = session.formatter().recovery_key_name(number, crate::time::now_ms());
+        session.hint(text!("keys-write-on-paper", name));
         // A file is read back too, so that the cluster switches only to a recovery key that was really saved.
         let new = units
             .read_checked_key(self.recovery_keys.new_file, &say!(lang, "keys-ask-new"), Some(&proposed.rotation_id))
@@ -199,12 +191,12 @@ impl RotationRun<'_> {
     }
 
     /// Every member unit can fetch the new root key, so an unreachable unit must be removed or named in `--absent`.
-    fn approve_units(&self, keys: &Keys) -> Result<(), Failure> {
+    fn approve_units(&self, keys: &Keys) -> Result<()> {
         let (session, lang) = (self.session, self.session.out.lang);
         if let Some(name) = self.args.absent.iter().find(|name| keys.units.iter().all(|unit| unit.name != **name)) {
             return Err(Failure::NotFound { what: Phrase("unit"), text: name.clone() });
         }
-        session.print_hint(&say!(lang, "keys-units-get-key"));
+        session.hint(text!("keys-units-get-key"));
         for unit in &keys.units {
             let name = &unit.name;
             session.print_hint(&if unit.answers {
@@ -221,17 +213,13 @@ impl RotationRun<'_> {
         let (answering, absent): (Vec<_>, Vec<_>) = keys.units.iter().partition(|unit| unit.answers);
         if let ([only], [_, ..]) = (answering.as_slice(), absent.as_slice()) {
             let absent = Vec::from_iter(absent.iter().map(|unit| unit.name.as_str())).join(", ");
-            session.out.print_stderr(&say!(lang, "keys-one-holder", name = only.name, absent));
+            session.warn(text!("keys-one-holder", name = only.name, absent));
         }
         Ok(())
     }
 
     /// Asks for the recovery key of an interrupted run's proposal. Returns whether the operator has that key.
-    async fn ask_for_proposed_key(
-        &mut self,
-        rotation: &Rotation,
-        units: &UnitsWithRootKey<'_>,
-    ) -> Result<bool, Failure> {
+    async fn ask_for_proposed_key(&mut self, rotation: &Rotation, units: &UnitsWithRootKey<'_>) -> Result<bool> {
         let lang = self.session.out.lang;
         match self.recovery_keys.new_file {
             Some(file) if !recovery_key::is_key_file_written(file) => return Ok(false),
@@ -249,7 +237,7 @@ impl RotationRun<'_> {
     }
 
     /// Fails unless the new key file holds this rotation's recovery key, so that a script cannot succeed without the key.
-    async fn check_new_key_file(&mut self, rotation: &Rotation, units: &UnitsWithRootKey<'_>) -> Result<(), Failure> {
+    async fn check_new_key_file(&mut self, rotation: &Rotation, units: &UnitsWithRootKey<'_>) -> Result<()> {
         let Some(file): Option<&Path> = self.recovery_keys.new_file else { return Ok(()) };
         if !recovery_key::is_key_file_written(file) {
             return Err(Failure::OtherRotation { id: short_id(rotation) });
@@ -268,7 +256,7 @@ impl RotationRun<'_> {
     }
 
     /// Returns when the rotation is done, or when further waiting is pointless.
-    async fn wait_until_switched(&self, id: &[u8]) -> Result<(Keys, Rotation), Failure> {
+    async fn wait_until_switched(&self, id: &[u8]) -> Result<(Keys, Rotation)> {
         let session = self.session;
         let until = Instant::now() + CONFIRMATION_WAIT_MAX;
         let clock = session.out.progress_bar(0, "{spinner} {elapsed} {msg}");
@@ -284,9 +272,7 @@ impl RotationRun<'_> {
                     return Ok((keys, rotation));
                 }
                 if rotation.stage() == RotationStage::AwaitsManager && !std::mem::replace(&mut has_printed_hint, true) {
-                    clock.suspend(|| {
-                        session.print_hint(&say!(session.out.lang, "keys-awaits-manager", id = short_id(&rotation)))
-                    });
+                    clock.suspend(|| session.hint(text!("keys-awaits-manager", id = short_id(&rotation))));
                 }
                 clock.set_message(session.out.lang.localize(view::stage_labels(&rotation).phrase));
                 sleep(POLL_INTERVAL).await;

@@ -1,7 +1,7 @@
 //! The state of the keys as a table and as JSON, with the remaining steps of a rotation.
 
 use super::ca_drive::CaDriveState;
-use crate::output::{Cell, Formatter, Items, Report, Table, ValueLabels, format_wait};
+use crate::output::{Cell, Formatter, Report, Table, ValueLabels, format_wait};
 use crate::session::ids;
 use crate::time::rfc3339_if_set;
 use plantao_json::{Object, object};
@@ -82,12 +82,9 @@ pub(super) fn status_report(
         CaDriveState::Reencrypted(_) => "reencrypted",
         CaDriveState::Created(_) => "created",
     });
-    Report {
-        kind: "keys",
-        head: object! { authority: Option<&str> = ca, computers_to_renew: &[String] = expired },
-        items: Items::One("keys", to_json(keys, ca_drive)),
-        table: Table { footer, ..Table::from_fields(lang, fields) },
-    }
+    let head = object! { authority: Option<&str> = ca, computers_to_renew: &[String] = expired };
+    let table = Table::from_fields(lang, fields).with_footer(footer);
+    Report::one("keys", "keys", to_json(keys, ca_drive), table).with_head(head)
 }
 
 fn next_steps(

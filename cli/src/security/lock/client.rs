@@ -1,7 +1,7 @@
 //! Reaches the unlock servers through the admin ports: through one node first, and through all others if an unlock server is
 //! silent.
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
 use crate::session::Session;
 use futures_util::future::{BoxFuture, join_all};
@@ -30,7 +30,7 @@ pub(super) struct LockClient {
 }
 
 impl LockClient {
-    pub(super) async fn connect(session: &Session) -> Result<Self, Failure> {
+    pub(super) async fn connect(session: &Session) -> Result<Self> {
         let cluster = session.admin_cluster()?;
         let probes = status::poll_status(&cluster).await;
         let why = status::first_error(&probes);
@@ -45,13 +45,13 @@ impl LockClient {
     }
 
     /// Lists the servers as a single node knows them, which is enough to find a server by name.
-    pub(super) async fn list_servers(&self) -> Result<Vec<ComputerLock>, Failure> {
+    pub(super) async fn list_servers(&self) -> Result<Vec<ComputerLock>> {
         let (list, _) =
             self.ask_first_then_others(|node| node.list_locks(ListLocksRequest::default()), |_| true).await?;
         Ok(list.computers)
     }
 
-    pub(super) async fn list_lock_states(&self, since_ms: Option<i64>) -> Result<Vec<ComputerLock>, Failure> {
+    pub(super) async fn list_lock_states(&self, since_ms: Option<i64>) -> Result<Vec<ComputerLock>> {
         let request = ListLocksRequest { since_ms: since_ms.unwrap_or(0) };
         let suffices = |list: &ListLocksResponse| list.computers.iter().all(all_unlock_servers_answered);
         let (mut first, others) = self.ask_first_then_others(|node| node.list_locks(request), suffices).await?;
@@ -63,12 +63,12 @@ impl LockClient {
         Ok(first.computers)
     }
 
-    pub(super) async fn send_action(&self, node_id: u64, action: LockAction) -> Result<LockActionResult, Failure> {
+    pub(super) async fn send_action(&self, node_id: u64, action: LockAction) -> Result<LockActionResult> {
         let request = OrderLockRequest { node_id, block: action == LockAction::Block };
         let suffices = |answer: &OrderLockResponse| answer.computer.as_ref().is_some_and(all_unlock_servers_answered);
         let (first, others) = self.ask_first_then_others(|node| node.order_lock(request), suffices).await?;
         let is_logged = first.is_logged || others.iter().any(|other| other.is_logged);
-        let missing = || Failure::BadResponse { why: Phrase("cli-object-missing-in-answer").to_string() };
+        let missing = || Failure::bad_response(Phrase("cli-object-missing-in-answer"));
         let mut server = first.computer.ok_or_else(missing)?;
         others.into_iter().filter_map(|other| other.computer).for_each(|other| merge_lock_state(&mut server, other));
         Ok(LockActionResult { server, is_logged })
@@ -79,7 +79,7 @@ impl LockClient {
         &'a self,
         call: impl Fn(&'a AdminNode) -> BoxFuture<'a, Result<T, Error>>,
         suffices: impl Fn(&T) -> bool,
-    ) -> Result<(T, Vec<T>), Failure> {
+    ) -> Result<(T, Vec<T>)> {
         let first = call(&self.nodes[0]).await;
         let others = if first.as_ref().is_ok_and(suffices) { &[] } else { &self.nodes[1..] };
         let mut others = join_all(others.iter().map(call)).await.into_iter().flatten();

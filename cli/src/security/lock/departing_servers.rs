@@ -4,14 +4,14 @@
 
 use super::client::{LockAction, LockClient};
 use super::view::{self, LockFormatter};
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status::locks::lock_state_of;
 use crate::output::Report;
 use crate::session::Session;
 use plantao_json::{Object, object};
-use plantao_messages::say;
 use plantao_proto::admin::v1::Member;
 use plantao_proto::public::v1::{ComputerLock, LockVerdict};
+use plantao_text::text;
 
 /// The locked servers that are leaving. Empty if none of the leaving nodes is locked.
 #[derive(Default)]
@@ -42,7 +42,7 @@ impl DepartingServers {
         leaving
     }
 
-    async fn block_server(&mut self, session: &Session, node: u64) -> Result<ComputerLock, Failure> {
+    async fn block_server(&mut self, session: &Session, node: u64) -> Result<ComputerLock> {
         let lock_client = LockClient::connect(session).await?;
         let was_in_order =
             |was: &ComputerLock| was.node_id == node && was.is_running && !was.is_blocked && !was.has_moved;
@@ -53,16 +53,12 @@ impl DepartingServers {
     }
 
     /// Returns the outcome of a removal unchanged. If the removal failed, each block is undone or reported.
-    pub(crate) async fn undo_if_removal_failed<T>(
-        &self,
-        session: &Session,
-        outcome: Result<T, Failure>,
-    ) -> Result<T, Failure> {
+    pub(crate) async fn undo_if_removal_failed<T>(&self, session: &Session, outcome: Result<T>) -> Result<T> {
         let Err(failure) = &outcome else { return outcome };
         let is_refused = matches!(failure, Failure::Rejected(_) | Failure::Declined | Failure::InvitationExpired);
         for server in self.servers.iter().filter(|server| server.is_blocked) {
             if !(is_refused && self.undoable.contains(&server.node_id) && lift_block(session, server.node_id).await) {
-                session.out.print_stderr(&say!(session.out.lang, "lock-stays-blocked", name = server.name));
+                session.warn(text!("lock-stays-blocked", name = server.name));
             }
         }
         outcome

@@ -8,7 +8,7 @@ pub(crate) mod samples;
 pub(crate) mod view;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use clap::Subcommand;
 use client::{LockAction, LockClient, silent_unlock_servers};
@@ -35,7 +35,7 @@ pub(crate) enum LockCommand {
     },
 }
 
-pub(crate) async fn run(command: LockCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: LockCommand, session: &Session) -> Result<Exit> {
     match command {
         LockCommand::Status { since } => status(since.as_deref(), session).await,
         LockCommand::Block { node } => run_action(&node, LockAction::Block, session).await,
@@ -43,7 +43,7 @@ pub(crate) async fn run(command: LockCommand, session: &Session) -> Result<Exit,
     }
 }
 
-async fn status(since: Option<&str>, session: &Session) -> Result<Exit, Failure> {
+async fn status(since: Option<&str>, session: &Session) -> Result<Exit> {
     let since_ms = since.map(|text| session.zone.parse_past(text)).transpose()?;
     let servers = LockClient::connect(session).await?.list_lock_states(since_ms).await?;
     session.out.print_report(&LockFormatter::new(session).list_report(&servers, since_ms))?;
@@ -51,7 +51,7 @@ async fn status(since: Option<&str>, session: &Session) -> Result<Exit, Failure>
     Ok(exit_code(servers.iter().filter(|server| !server.is_removed)))
 }
 
-async fn run_action(node: &str, action: LockAction, session: &Session) -> Result<Exit, Failure> {
+async fn run_action(node: &str, action: LockAction, session: &Session) -> Result<Exit> {
     let lock_client = LockClient::connect(session).await?;
     let node_id = find_node_id(&lock_client.list_servers().await?, node, action)?;
     let ordered = lock_client.send_action(node_id, action).await?;
@@ -64,7 +64,7 @@ fn exit_code<'a>(servers: impl IntoIterator<Item = &'a ComputerLock>) -> Exit {
 }
 
 /// Returns the id of the node that an order is for. A name means a removed node only if no current node has that name.
-fn find_node_id(servers: &[ComputerLock], text: &str, action: LockAction) -> Result<u64, Failure> {
+fn find_node_id(servers: &[ComputerLock], text: &str, action: LockAction) -> Result<u64> {
     let is_named = |server: &&ComputerLock| server.name == text || text.parse() == Ok(server.node_id);
     let mut matches: Vec<&ComputerLock> = servers.iter().filter(is_named).collect();
     if matches.iter().any(|server| !server.is_removed) {
@@ -73,12 +73,10 @@ fn find_node_id(servers: &[ComputerLock], text: &str, action: LockAction) -> Res
     match matches.as_slice() {
         [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
         [server] if server.state() == LockState::NotLocked => {
-            let why = text!("cli-server-not-locked", text).to_string();
-            Err(Failure::BadValue { field: "NODE", why })
+            Err(Failure::bad_value("NODE", text!("cli-server-not-locked", text)))
         }
         [server] if server.is_removed && action == LockAction::Allow => {
-            let why = Phrase("cli-server-removed").to_string();
-            Err(Failure::BadValue { field: "NODE", why })
+            Err(Failure::bad_value("NODE", Phrase("cli-server-removed")))
         }
         [server] => Ok(server.node_id),
         many => Err(Failure::AmbiguousId {

@@ -2,7 +2,7 @@
 
 use super::client::{LockAction, LockActionResult, silent_unlock_servers};
 use crate::monitoring::status::locks::{lock_state_json_name, state_word};
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone};
 use crate::session::Session;
 use crate::time;
 use crate::time::Zone;
@@ -50,12 +50,9 @@ impl<'a> LockFormatter<'a> {
         if servers.iter().any(|server| !is_locked(server) && !server.is_removed) {
             footer.push(say!(lang, "lock-how-to-lock"));
         }
-        Report {
-            kind: "lock_status",
-            head: object! { since: Option<String> = since_ms.and_then(time::rfc3339) },
-            items: Items::Many("locks", servers.iter().map(lock_json).collect()),
-            table: self.table(servers, footer),
-        }
+        let head = object! { since: Option<String> = since_ms.and_then(time::rfc3339) };
+        let items = servers.iter().map(lock_json);
+        Report::many("lock_status", "locks", items, self.table(servers, footer)).with_head(head)
     }
 
     pub(super) fn action_report(
@@ -74,12 +71,9 @@ impl<'a> LockFormatter<'a> {
             LockAction::Allow => {}
         }
         let order = if order == LockAction::Block { "block" } else { "allow" };
-        Report {
-            kind: "lock_order",
-            head: object! { order: &str = order, logged: bool = (*is_logged) },
-            items: Items::One("lock", lock_json(server)),
-            table: self.table(std::slice::from_ref(server), footer),
-        }
+        let head = object! { order: &str = order, logged: bool = (*is_logged) };
+        let table = self.table(std::slice::from_ref(server), footer);
+        Report::one("lock_order", "lock", lock_json(server), table).with_head(head)
     }
 
     /// Says whether every unlock server has received the order.
@@ -155,11 +149,11 @@ impl<'a> LockFormatter<'a> {
             Column::left(Phrase("lock-keepers")),
             Column::left(Phrase("lock-last-open-word")),
         ];
-        Table { footer, ..Table::new(columns, servers.iter().map(|server| self.row(server)).collect()) }
+        Table::new(columns, servers.iter().map(|server| self.row(server)).collect()).with_footer(footer)
     }
 
     fn row(&self, server: &ComputerLock) -> Vec<Cell> {
-        let cell = |(word, tone): (Phrase, Tone)| Cell { text: self.lang.localize(word).to_owned(), tone };
+        let cell = |(word, tone): (Phrase, Tone)| Cell::phrase(self.lang, word, tone);
         let unlock_server = |unlock_server: &LockKeeper| match unlock_server.answers {
             true => unlock_server.name.clone(),
             false => format!("{} ({})", unlock_server.name, self.lang.localize(Phrase("state-silent"))),

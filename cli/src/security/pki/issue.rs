@@ -2,14 +2,13 @@
 
 use super::{issued_certificate_report, parse};
 use crate::certificates::ca::{CaArgs, check_node_trusts_ca, start_certificate_lease};
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::input;
 use crate::session::Session;
 use crate::session::idempotence::{CHANGED, Differences, UNCHANGED};
 use crate::session::options::role_parser;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster};
-use plantao_messages::say;
 use plantao_net::identity::{ClientRole, Identity, IdentityScope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, LeafSpec};
 use plantao_net::transport::{CertificateProperties, CredentialsPaths};
@@ -58,7 +57,7 @@ struct SubjectArguments {
     name: Option<String>,
 }
 
-pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failure> {
+pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<()> {
     let ca = args.ca.open_for_signing(session)?;
     let lang = session.out.lang;
     let now = SystemTime::now();
@@ -85,19 +84,19 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     };
     if let Some(cluster) = cluster {
         start_certificate_lease(&cluster, leaf.index_entry()).await?;
-        session.out.print_translated_note(&say!(lang, "install-leased"));
+        session.note(text!("install-leased"));
     } else if ca.is_protected() && args.whom.name.is_some() {
         let is_recorded = leader.is_some() && record_in_cluster(leaf.index_entry(), session).await;
         if !is_recorded {
-            session.out.print_translated_note(&say!(lang, "install-not-recorded"));
+            session.note(text!("install-not-recorded"));
         }
     }
     if args.whom.node.is_some() && args.host.is_empty() {
-        session.out.print_translated_note(&say!(lang, "install-without-host"));
+        session.note(text!("install-without-host"));
     }
     session.report_change(issued_certificate_report(lang, &session.zone, &leaf.write()?), CHANGED)?;
     if args.whom.name.is_some() && args.request.is_none() {
-        session.print_hint(&say!(lang, "install-how-to-use", files = args.out.join(file.as_str()).display()));
+        session.hint(text!("install-how-to-use", files = args.out.join(file.as_str()).display()));
     }
     Ok(())
 }
@@ -110,7 +109,7 @@ async fn find_leader(ca: &CertificateAuthority, session: &Session) -> Option<Adm
 }
 
 /// `cluster` is given if the certificate needs a lease.
-async fn is_accepted_by_cluster(record: &IssuedCertificate, cluster: Option<&Cluster>) -> Result<bool, Failure> {
+async fn is_accepted_by_cluster(record: &IssuedCertificate, cluster: Option<&Cluster>) -> Result<bool> {
     let Some(cluster) = cluster else { return Ok(true) };
     Ok(cluster.accepts_certificate(record).await?)
 }
@@ -121,7 +120,7 @@ fn check_matches_existing_files(
     ca: &CertificateAuthority,
     directory: &Path,
     name: &Slug,
-) -> Result<(), Failure> {
+) -> Result<()> {
     let paths = CredentialsPaths::in_directory(directory, name.as_str());
     let record = ca.find_index_entry(&std::fs::read(paths.certificate).unwrap_or_default())?;
     let Some(record) = record.filter(|_| paths.key.exists()) else { return Ok(()) };
@@ -145,7 +144,7 @@ async fn record_in_cluster(issued: &IssuedCertificate, session: &Session) -> boo
 }
 
 /// Returns the certificate request, and the name for its files.
-fn build_leaf_spec(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(LeafSpec, Slug), Failure> {
+fn build_leaf_spec(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(LeafSpec, Slug)> {
     let cluster = ca.cluster().clone();
     let (identity, file) = match (&args.whom.node, &args.whom.new_node, &args.whom.name) {
         (Some(id), ..) => (Identity::Node { cluster, id: *id }, format!("node-{id}")),

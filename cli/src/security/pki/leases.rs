@@ -2,8 +2,8 @@
 
 use crate::certificates::leaving_server::server_identities;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Column, Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Column, Report, Table};
 use crate::session::Session;
 use crate::time;
 use crate::time::Zone;
@@ -11,7 +11,7 @@ use clap::Args;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::{AdminNode, Cluster};
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate, NodeStanding};
 use plantao_text::Phrase;
@@ -27,7 +27,7 @@ pub(crate) struct AdmitArgs {
     whom: String,
 }
 
-pub(super) async fn list_certificates(only_due: bool, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn list_certificates(only_due: bool, session: &Session) -> Result<Exit> {
     let mut certificates = session.admin_cluster()?.certificates().await?;
     if only_due {
         let soon_ms = time::now_ms() + i64::from(DUE_DAYS) * 86_400_000;
@@ -42,7 +42,7 @@ pub(super) async fn list_certificates(only_due: bool, session: &Session) -> Resu
     print_certificates(session, certificates).await
 }
 
-pub(super) async fn readmit_certificate(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn readmit_certificate(args: &AdmitArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let mut certificates = find_certificates(&cluster, &args.whom).await?;
     // Admits only the most recently used certificate, not every key that ever had this name.
@@ -59,7 +59,7 @@ pub(super) async fn readmit_certificate(args: &AdmitArgs, session: &Session) -> 
 }
 
 /// All certificates of one identity, or the one with this serial number.
-pub(super) async fn find_certificates(cluster: &Cluster, whom: &str) -> Result<Vec<KnownCertificate>, Failure> {
+pub(super) async fn find_certificates(cluster: &Cluster, whom: &str) -> Result<Vec<KnownCertificate>> {
     let mut certificates = cluster.certificates().await?;
     certificates.retain(|known| {
         let Certificate { identity, serial, .. } = to_certificate(known);
@@ -81,7 +81,7 @@ pub(super) fn to_certificate(known: &KnownCertificate) -> Certificate {
     known.certificate.clone().unwrap_or_default()
 }
 
-async fn print_certificates(session: &Session, all: Vec<KnownCertificate>) -> Result<Exit, Failure> {
+async fn print_certificates(session: &Session, all: Vec<KnownCertificate>) -> Result<Exit> {
     session.print_list(&certificate_list_report(
         session.out.lang,
         &session.zone,
@@ -117,7 +117,7 @@ pub(super) fn certificate_list_report(
         to_certificate(known).leased && known.revoked_ms.is_none() && known.lease_days_left != Some(0)
     };
     let lasting: Vec<String> = all.iter().filter(is_lasting).map(|known| to_certificate(known).identity).collect();
-    let (items, rows) = all
+    let (items, rows): (Vec<_>, _) = all
         .iter()
         .map(|known| {
             let Certificate { serial, identity, not_after_ms, leased } = to_certificate(known);
@@ -158,10 +158,5 @@ pub(super) fn certificate_list_report(
     let columns = [Phrase("identity"), Phrase("node"), Phrase("state"), Phrase("not-after"), Phrase("serial")]
         .map(Column::left)
         .into();
-    Report {
-        kind: "lease_list",
-        head: Object::default(),
-        items: Items::Many("certificates", items),
-        table: Table::new(columns, rows),
-    }
+    Report::many("lease_list", "certificates", items, Table::new(columns, rows))
 }

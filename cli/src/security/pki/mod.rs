@@ -11,8 +11,8 @@ mod rotate;
 mod web_apps;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Column, Items, Report, Table};
+use crate::failure::{Failure, Result};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use crate::time;
 use crate::time::Zone;
@@ -65,31 +65,23 @@ pub(crate) enum PkiCommand {
     },
 }
 
-pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit> {
     let now = SystemTime::now();
     match command {
         PkiCommand::Init { dir, cluster } => {
             let ca = CertificateAuthority::create(&parse("--network", &cluster)?, &dir, now)?;
-            session.out.print_note(&text!("cli-root-made", directory = dir.display().to_string()));
-            session.out.print_report(&Report {
-                kind: "authority",
-                head: Object::default(),
-                items: Items::One(
-                    "authority",
-                    object! {
-                        cluster: &str = ca.cluster().as_str(),
-                        directory: &Path = &dir,
-                        roots: PathBuf = dir.join("ca.crt"),
-                    },
-                ),
-                table: Table::from_fields(
-                    session.out.lang,
-                    vec![
-                        (Phrase("cluster"), ca.cluster().as_str().into()),
-                        (Phrase("roots"), dir.join("ca.crt").display().to_string().into()),
-                    ],
-                ),
-            })?;
+            session.note(text!("cli-root-made", directory = dir.display().to_string()));
+            let item = object! {
+                cluster: &str = ca.cluster().as_str(),
+                directory: &Path = &dir,
+                roots: PathBuf = dir.join("ca.crt"),
+            };
+            let fields = vec![
+                (Phrase("cluster"), ca.cluster().as_str().into()),
+                (Phrase("roots"), dir.join("ca.crt").display().to_string().into()),
+            ];
+            let table = Table::from_fields(session.out.lang, fields);
+            session.out.print_report(&Report::one("authority", "authority", item, table))?;
         }
         PkiCommand::Issue(args) => issue::run(&args, session).await?,
         PkiCommand::Admit(args) => return leases::readmit_certificate(&args, session).await,
@@ -104,18 +96,12 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
             if changed {
                 ReportKey::create(&file)?;
             }
-            let report = Report {
-                kind: "report_key",
-                head: Object::default(),
-                items: Items::One("report_key", object! { key: &Path = &file, public: &Path = &public }),
-                table: Table::from_fields(
-                    session.out.lang,
-                    vec![
-                        (Phrase("key"), file.display().to_string().into()),
-                        (Phrase("public-key"), public.display().to_string().into()),
-                    ],
-                ),
-            };
+            let item = object! { key: &Path = &file, public: &Path = &public };
+            let fields = vec![
+                (Phrase("key"), file.display().to_string().into()),
+                (Phrase("public-key"), public.display().to_string().into()),
+            ];
+            let report = Report::one("report_key", "report_key", item, Table::from_fields(session.out.lang, fields));
             session.report_change(report, changed)?;
         }
         PkiCommand::List { dir: None, due } => return leases::list_certificates(due, session).await,
@@ -138,8 +124,8 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
     Ok(Exit::Done)
 }
 
-fn parse<T: FromStr<Err: fmt::Display>>(field: &'static str, text: &str) -> Result<T, Failure> {
-    text.parse().map_err(|error: T::Err| Failure::BadValue { field, why: error.to_string() })
+fn parse<T: FromStr<Err: fmt::Display>>(field: &'static str, text: &str) -> Result<T> {
+    text.parse().map_err(|error: T::Err| Failure::bad_value(field, error))
 }
 
 fn to_json(record: &IssuedCertificate) -> Object {
@@ -165,54 +151,28 @@ fn issued_certificate_report(lang: Lang, zone: &Zone, issued: &IssuedLeaf) -> Re
         roots: &Path = &issued.roots,
         ..to_json(&issued.record),
     };
-    Report {
-        kind: "certificate",
-        head: Object::default(),
-        items: Items::One("certificate", item),
-        table: Table::from_fields(
-            lang,
-            vec![
-                (Phrase("identity"), issued.record.identity.as_str().into()),
-                (Phrase("not-after"), zone.format_minute(issued.record.not_after.saturating_mul(1_000), lang).into()),
-                (Phrase("certificate"), issued.certificate.display().to_string().into()),
-                (Phrase("key"), issued.key.display().to_string().into()),
-                (Phrase("roots"), issued.roots.display().to_string().into()),
-                (Phrase("serial"), issued.record.serial.as_str().into()),
-            ],
-        ),
-    }
+    let fields = vec![
+        (Phrase("identity"), issued.record.identity.as_str().into()),
+        (Phrase("not-after"), zone.format_minute(issued.record.not_after.saturating_mul(1_000), lang).into()),
+        (Phrase("certificate"), issued.certificate.display().to_string().into()),
+        (Phrase("key"), issued.key.display().to_string().into()),
+        (Phrase("roots"), issued.roots.display().to_string().into()),
+        (Phrase("serial"), issued.record.serial.as_str().into()),
+    ];
+    Report::one("certificate", "certificate", item, Table::from_fields(lang, fields))
 }
 
 fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedCertificate]) -> Report {
-    let rows = issued.iter().map(|record| {
-        vec![
-            record.identity.as_str().into(),
-            zone.format_minute(record.not_after.saturating_mul(1_000), lang).into(),
-            record.names.join(", ").into(),
-            record.serial.as_str().into(),
-            record
-                .revoked
-                .map_or_else(String::new, |revoked| say!(lang, "audit-key", key = revoked.reason.as_str()))
-                .into(),
-            record.fingerprint.as_str().into(),
-        ]
-    });
-    Report {
-        kind: "certificate_list",
-        head: Object::default(),
-        items: Items::Many("certificates", issued.iter().map(to_json).collect()),
-        table: Table::new(
-            vec![
-                Column::left(Phrase("identity")),
-                Column::left(Phrase("not-after")),
-                Column::left(Phrase("name")).only_if_wide(),
-                Column::left(Phrase("serial")),
-                Column::left(Phrase("revoked")),
-                Column::left(Phrase("fingerprint")).only_if_wide(),
-            ],
-            rows.collect(),
-        ),
-    }
+    let table = Table::of(issued)
+        .left(Phrase("identity"), |record| &record.identity)
+        .left(Phrase("not-after"), |record| zone.format_minute(record.not_after.saturating_mul(1_000), lang))
+        .wide(Phrase("name"), |record| record.names.join(", "))
+        .left(Phrase("serial"), |record| &record.serial)
+        .left(Phrase("revoked"), |record| {
+            record.revoked.map_or_else(String::new, |revoked| say!(lang, "audit-key", key = revoked.reason.as_str()))
+        })
+        .wide(Phrase("fingerprint"), |record| &record.fingerprint);
+    Report::many("certificate_list", "certificates", issued.iter().map(to_json), table)
 }
 
 #[cfg(test)]

@@ -2,8 +2,8 @@
 //! certificates. Each node validates what it is sent.
 
 use crate::exit::Exit;
-use crate::failure::{Failure, error_chain};
-use crate::output::{Column, Items, Report, Table};
+use crate::failure::{Failure, Result, error_chain};
+use crate::output::{Column, Report, Table};
 use crate::session::Session;
 use plantao_client::AdminNode;
 use plantao_json::{Object, object};
@@ -45,7 +45,7 @@ impl NodeCertificates {
     ///
     /// # Errors
     /// Fails if no node answers, or if a node belongs to another cluster than the CA's.
-    pub(super) async fn fetch(session: &Session, ca: &CertificateAuthority) -> Result<Self, Failure> {
+    pub(super) async fn fetch(session: &Session, ca: &CertificateAuthority) -> Result<Self> {
         let (cluster, label) = session.admin_cluster_and_label()?;
         let requests = cluster.admin_nodes().iter().map(|admin| async move {
             let status = admin.get_status().await.map_err(|error| error_chain(&error))?;
@@ -60,9 +60,8 @@ impl NodeCertificates {
             match answer {
                 Ok((status, certificate)) => {
                     if status.cluster_name != ca.cluster().as_str() {
-                        let why = text!("cli-cluster-not", cluster = ca.cluster(), cluster2 = status.cluster_name)
-                            .to_string();
-                        return Err(Failure::BadValue { field: "--dir", why });
+                        let why = text!("cli-cluster-not", cluster = ca.cluster(), cluster2 = status.cluster_name);
+                        return Err(Failure::bad_value("--dir", why));
                     }
                     if responding.iter().all(|other| other.status.node_id != status.node_id) {
                         responding.push(RespondingNode { admin: admin.clone(), status, certificate });
@@ -90,7 +89,7 @@ impl NodeCertificates {
     ///
     /// # Errors
     /// Otherwise fails with [`Failure::ClusterNotHealthy`], which names the obstacle.
-    pub(super) fn ensure_all_nodes_healthy(&self) -> Result<(), Failure> {
+    pub(super) fn ensure_all_nodes_healthy(&self) -> Result<()> {
         if let Some((node, why)) = self.silent.first() {
             return Err(Failure::ClusterNotHealthy { why: format!("{node}: {why}") });
         }
@@ -123,7 +122,7 @@ impl NodeCertificates {
     }
 
     /// Works on one node at a time, so that a fault affects only one node. Unreachable nodes are reported as failed.
-    async fn for_each_node<'a, F: Future<Output = Result<String, Failure>>>(
+    async fn for_each_node<'a, F: Future<Output = Result<String>>>(
         &'a self,
         call: impl Fn(&'a RespondingNode) -> F,
     ) -> Vec<InstallResult> {
@@ -167,15 +166,8 @@ pub(super) fn install_results_view(kind: &'static str, head: Object, lang: Lang,
         };
         vec![one.node.as_str().into(), lang.localize(word).into(), detail.into()]
     });
-    Report {
-        kind,
-        head,
-        items: Items::Many("nodes", items.collect()),
-        table: Table::new(
-            vec![Column::left(Phrase("node")), Column::left(Phrase("outcome")), Column::left(Phrase("what"))],
-            rows.collect(),
-        ),
-    }
+    let columns = [Phrase("node"), Phrase("outcome"), Phrase("what")].map(Column::left);
+    Report::many(kind, "nodes", items, Table::new(columns.into(), rows.collect())).with_head(head)
 }
 
 /// Prints each node's result. If any node failed, the whole command fails.
@@ -184,7 +176,7 @@ pub(super) fn print_install_results(
     kind: &'static str,
     head: Object,
     results: &[InstallResult],
-) -> Result<Exit, Failure> {
+) -> Result<Exit> {
     session.out.print_report(&install_results_view(kind, head, session.out.lang, results))?;
     match results.iter().find_map(|one| Some((one.node.as_str(), one.outcome.as_ref().err()?))) {
         Some((node, why)) => Err(Failure::InstallIncomplete { why: format!("{node}: {why}") }),

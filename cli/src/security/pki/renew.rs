@@ -11,7 +11,7 @@ use super::nodes::{InstallResult, NodeCertificates, RespondingNode, failure_deta
 use super::{issued_certificate_report, parse};
 use crate::certificates::ca::{CaArgs, start_certificate_lease};
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::Session;
 use crate::time;
 use clap::Args;
@@ -77,7 +77,7 @@ impl HourWindow {
     }
 }
 
-pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit> {
     let ca = args.ca.open_for_signing(session)?;
     let (Some(out), Some(name)) = (&args.out, &args.name) else {
         return renew_nodes(&args, &ca, session).await;
@@ -92,18 +92,18 @@ pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Fail
         }
         Renewal::NotDue { due_at } => {
             let due = session.zone.format_minute(due_at.saturating_mul(1_000), session.out.lang);
-            session.out.print_note(&text!("cli-not-due", due));
+            session.note(text!("cli-not-due", due));
         }
     }
     Ok(Exit::Done)
 }
 
-async fn renew_nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Session) -> Result<Exit, Failure> {
+async fn renew_nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Session) -> Result<Exit> {
     if let Some(window) = &args.window {
         let minute = session.zone.format_minute(time::now_ms(), Lang::En);
         if !minute.get(11..).is_some_and(|minute| window.contains(minute)) {
             let window = format!("{}-{}", window.from, window.to);
-            session.out.print_note(&text!("pki-outside-window", window));
+            session.note(text!("pki-outside-window", window));
             return Ok(Exit::Done);
         }
     }
@@ -118,11 +118,11 @@ async fn renew_nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Sess
     if due.is_empty() {
         let next = nodes.responding.iter().map(|node| node.certificate.renewal_due_ms).min().unwrap_or(now_ms);
         let next = session.zone.format_minute(next, session.out.lang);
-        session.out.print_note(&text!("pki-none-due", next));
+        session.note(text!("pki-none-due", next));
     } else {
         nodes.ensure_all_nodes_healthy()?;
         let names: Vec<_> = due.iter().map(|node| node.status.node_name.clone()).collect();
-        session.out.print_note(&text!("pki-renews", nodes = names));
+        session.note(text!("pki-renews", nodes = names));
         session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
         results = renew_node_certificates(session, ca, &due, args.leased.then(CertificateTerms::leased)).await;
     }
@@ -157,7 +157,7 @@ async fn renew_node_certificate(
     ca: &CertificateAuthority,
     node: &RespondingNode,
     terms: Option<CertificateTerms>,
-) -> Result<String, Failure> {
+) -> Result<String> {
     // The previous node may have failed because of its new certificate.
     NodeCertificates::fetch(session, ca).await?.ensure_all_nodes_healthy()?;
     let shown = node.admin.get_certificate(GetCertificateRequest {}).await?;
@@ -181,9 +181,7 @@ async fn renew_node_certificate(
     let request = InstallCertificateRequest { certificate_pem: signed.certificate_pem };
     let installed = node.admin.install_certificate(request).await?;
     if installed.serial != signed.record.serial {
-        return Err(Failure::BadResponse {
-            why: text!("cli-node-shows-certificate", serial = installed.serial).to_string(),
-        });
+        return Err(Failure::bad_response(text!("cli-node-shows-certificate", serial = installed.serial)));
     }
     Ok(session.zone.format_minute(installed.not_after_ms, session.out.lang))
 }
@@ -193,7 +191,7 @@ async fn refresh_revocation_lists(
     ca: &CertificateAuthority,
     nodes: &NodeCertificates,
     results: &mut Vec<InstallResult>,
-) -> Result<(), Failure> {
+) -> Result<()> {
     if !ca.has_revocation_lists()? {
         return Ok(());
     }

@@ -7,14 +7,14 @@ use crate::certificates::ca::CaArgs;
 use crate::certificates::leaving_server;
 use crate::certificates::leaving_server::LeavingCertificates;
 use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::output::{Items, Report, Table};
+use crate::failure::Result;
+use crate::output::files::write_failure;
+use crate::output::{Report, Table};
 use crate::session::Session;
 use crate::session::members::find_gone_nodes;
 use crate::time;
 use clap::Args;
 use plantao_json::{Object, object};
-use plantao_messages::say;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{CertificateAuthority, IssuedCertificate, RevocationReason, SignedRevocationLists};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate};
@@ -58,7 +58,7 @@ pub(crate) struct CrlArgs {
     days: u64,
 }
 
-pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit> {
     if args.server {
         return revoke_server(&args, session).await;
     }
@@ -86,11 +86,11 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
         return print_install_results(session, "revocation", head, &results);
     }
     session.out.print_report(&revocation_report(session, &revoked))?;
-    session.out.print_note(&text!("pki-not-pushed"));
+    session.note(text!("pki-not-pushed"));
     Ok(Exit::Done)
 }
 
-async fn revoke_in_cluster(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+async fn revoke_in_cluster(args: &RevokeArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let mut known_certificates = leases::find_certificates(&cluster, &args.whom).await?;
     let (certificates, servers): (Vec<Certificate>, _) = (
@@ -105,11 +105,7 @@ async fn revoke_in_cluster(args: &RevokeArgs, session: &Session) -> Result<Exit,
 }
 
 /// The revocation has succeeded, and may have ended this run's own access, so an error fails the command only with `--cascade`.
-async fn offer_to_cancel_operators_work(
-    args: &RevokeArgs,
-    revoked: &[Certificate],
-    session: &Session,
-) -> Result<(), Failure> {
+async fn offer_to_cancel_operators_work(args: &RevokeArgs, revoked: &[Certificate], session: &Session) -> Result<()> {
     let settled = super::revoked_operators::cancel_work_of_revoked_operators(
         revoked,
         (args.cascade || args.yes).then_some(args.cascade),
@@ -117,13 +113,13 @@ async fn offer_to_cancel_operators_work(
     )
     .await;
     if settled.is_err() && !args.cascade {
-        session.out.print_stderr(&say!(session.out.lang, "change-legacy-unknown"));
+        session.warn(text!("change-legacy-unknown"));
         return Ok(());
     }
     settled
 }
 
-async fn revoke_server(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+async fn revoke_server(args: &RevokeArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let keys = LeavingCertificates::find(session, find_gone_nodes(session, &args.whom).await?, None).await?;
     let servers = leases::server_names_by_identity(&cluster).await;
@@ -139,23 +135,18 @@ async fn revoke_server(args: &RevokeArgs, session: &Session) -> Result<Exit, Fai
     session.print_list(&leases::certificate_list_report(session.out.lang, &session.zone, records, &servers))
 }
 
-fn confirm_revocation(
-    certificates: &[Certificate],
-    yes: bool,
-    label: String,
-    session: &Session,
-) -> Result<(), Failure> {
+fn confirm_revocation(certificates: &[Certificate], yes: bool, label: String, session: &Session) -> Result<()> {
     for Certificate { serial, identity, not_after_ms, .. } in certificates.iter().cloned() {
         let until = session.zone.format_minute(not_after_ms, session.out.lang);
         let node = identity.parse::<Identity>().is_ok_and(|identity| identity.is_node());
-        session.out.print_note(&text!("pki-revokes", identity, serial, until, node));
+        session.note(text!("pki-revokes", identity, serial, until, node));
     }
     leaving_server::warn_if_own_certificate(session, certificates);
     session.confirm(yes, &text!("cli-ask", label))
 }
 
 /// Signs new revocation lists.
-pub(crate) async fn run_crl_command(args: CrlArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_crl_command(args: CrlArgs, session: &Session) -> Result<Exit> {
     let ca = args.ca.open_for_signing(session)?;
     let lists = sign_revocation_lists(&ca, args.days, session)?;
     let mut head = json_head(&lists);
@@ -169,32 +160,21 @@ pub(crate) async fn run_crl_command(args: CrlArgs, session: &Session) -> Result<
     }
     let number = lists.number.to_string();
     let until = session.zone.format_minute(lists.next_update.saturating_mul(1_000), session.out.lang);
-    session.out.print_report(&Report {
-        kind: "revocation_list",
-        head: Object::default(),
-        items: Items::One("revocation_list", head),
-        table: Table::from_fields(
-            session.out.lang,
-            vec![
-                (Phrase("version"), number.into()),
-                (Phrase("until"), until.into()),
-                (Phrase("revoked"), lists.revoked.to_string().into()),
-            ],
-        ),
-    })?;
-    Ok(Exit::Done)
+    let fields = vec![
+        (Phrase("version"), number.into()),
+        (Phrase("until"), until.into()),
+        (Phrase("revoked"), lists.revoked.to_string().into()),
+    ];
+    let table = Table::from_fields(session.out.lang, fields);
+    session.print_result(&Report::one("revocation_list", "revocation_list", head, table))
 }
 
-fn sign_revocation_lists(
-    ca: &CertificateAuthority,
-    days: u64,
-    session: &Session,
-) -> Result<SignedRevocationLists, Failure> {
+fn sign_revocation_lists(ca: &CertificateAuthority, days: u64, session: &Session) -> Result<SignedRevocationLists> {
     let lifetime = Duration::from_secs(days.saturating_mul(DAY_SECONDS));
     let lists = ca.sign_revocation_lists(lifetime, SystemTime::now())?;
     if !lists.without_key.is_empty() {
         let count = lists.without_key.len();
-        session.out.print_note(&text!("pki-roots-without-key", count));
+        session.note(text!("pki-roots-without-key", count));
     }
     Ok(lists)
 }
@@ -208,14 +188,14 @@ fn json_head(lists: &SignedRevocationLists) -> Object {
 }
 
 /// Replaces the file atomically, because a node may be reading it.
-pub(super) fn write_atomically(file: &std::path::Path, text: &str) -> Result<(), Failure> {
+pub(super) fn write_atomically(file: &std::path::Path, text: &str) -> Result<()> {
     let mut temporary = file.as_os_str().to_owned();
     temporary.push(".new");
     let temporary = PathBuf::from(temporary);
     std::fs::write(&temporary, text)
         .and_then(|()| std::fs::File::open(&temporary)?.sync_all())
         .and_then(|()| std::fs::rename(&temporary, file))
-        .map_err(|source| Failure::WriteFile { path: file.to_owned(), source })
+        .map_err(write_failure(file))
 }
 
 fn revocation_report(session: &Session, revoked: &[IssuedCertificate]) -> Report {

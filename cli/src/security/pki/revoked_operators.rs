@@ -3,12 +3,13 @@
 use super::leases;
 use crate::certificates::leaving_server;
 use crate::certificates::leaving_server::short_identity;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::session::Session;
 use plantao_messages::say;
 use plantao_net::identity::{ClientRole, Identity};
 use plantao_proto::admin::v1::Certificate;
 use plantao_proto::public::v1::{self, RotationStage};
+use plantao_text::text;
 
 /// Lists what the revoked operators made, and cancels it if the caller agrees. `--yes` alone cancels nothing, because a script
 /// that revokes one certificate does not expect that.
@@ -16,7 +17,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
     revoked: &[Certificate],
     ends: Option<bool>,
     session: &Session,
-) -> Result<(), Failure> {
+) -> Result<()> {
     let who = |one: &Certificate| one.identity.parse::<Identity>().ok();
     let operators =
         Vec::from_iter(revoked.iter().filter_map(who).filter(|who| who.role() == Some(ClientRole::Operator)));
@@ -25,7 +26,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
     }
     let lang = session.out.lang;
     let calls = session.cluster()?;
-    session.out.print_stderr(&say!(lang, "change-steps-ended"));
+    session.warn(text!("change-steps-ended"));
     let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
     let mut known = session.admin_cluster()?.certificates().await?;
     // Nodes and web apps generate their own keys, so the operator cannot have kept a copy.
@@ -38,7 +39,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
         unknown.iter().map(|one| short_identity(&one.identity)).filter(|name| !name.starts_with("operator/")),
     );
     if !unknown.is_empty() {
-        session.out.print_stderr(&say!(lang, "change-unknown-makers", names = unknown.join(", ")));
+        session.warn(text!("change-unknown-makers", names = unknown.join(", ")));
     }
     let mut people = calls.client().list_people(v1::ListPeopleRequest::default()).await?.people;
     people.retain(|person| is_theirs(&person.invited_by));
@@ -64,10 +65,10 @@ pub(super) async fn cancel_work_of_revoked_operators(
     if lines.is_empty() {
         return Ok(());
     }
-    session.out.print_stderr(&say!(lang, "change-left-by-operator"));
+    session.warn(text!("change-left-by-operator"));
     lines.iter().for_each(|(what, command)| session.out.print_stderr(&format!("  {what} → plantao {command}")));
     if !ends.unwrap_or_else(|| session.ask_to_confirm(&say!(lang, "change-end-them")).is_ok()) {
-        session.out.print_stderr(&say!(lang, "change-legacy-stays"));
+        session.warn(text!("change-legacy-stays"));
         return Ok(());
     }
     if let Some(rotation) = rotation {
@@ -79,6 +80,6 @@ pub(super) async fn cancel_work_of_revoked_operators(
         calls.client().reset_sign_in(person).await?;
     }
     leaving_server::revoke(session, keys).await?;
-    session.out.print_stderr(&say!(lang, "change-all-ended"));
+    session.warn(text!("change-all-ended"));
     Ok(())
 }

@@ -14,7 +14,7 @@ use crate::certificates::ca::CaArgs;
 use crate::certificates::leaving_server::short_identity;
 use crate::certificates::operator_certificate;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::session::{Session, context};
 use clap::{Args, Subcommand};
 use plantao_json::{Object, object};
@@ -56,7 +56,7 @@ pub(crate) struct FinishArgs {
     leave_behind: bool,
 }
 
-pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exit> {
     match command {
         RotateCommand::Start(args) => start_rotation(&args, session).await,
         RotateCommand::Switch(args) => switch_signing_root(&args, session).await,
@@ -64,7 +64,7 @@ pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exi
     }
 }
 
-async fn start_rotation(args: &RotationStepArgs, session: &Session) -> Result<Exit, Failure> {
+async fn start_rotation(args: &RotationStepArgs, session: &Session) -> Result<Exit> {
     let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
     session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
     let root = ca.add_root(SystemTime::now())?;
@@ -73,11 +73,11 @@ async fn start_rotation(args: &RotationStepArgs, session: &Session) -> Result<Ex
     warn_of_lagging_web_apps(session, &nodes, &ca, &root).await?;
     copy_roots_to_context(session, &ca)?;
     let bundle = ca.directory().join("ca.crt").display().to_string();
-    session.out.print_note(&text!("pki-root-added", bundle));
+    session.note(text!("pki-root-added", bundle));
     Ok(exit)
 }
 
-async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Result<Exit, Failure> {
+async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Result<Exit> {
     let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
     // If an interrupted switch is repeated, the signing root is already the new root.
     let root = ca.next_root().unwrap_or(ca.root_fingerprint());
@@ -102,7 +102,7 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
     let others = identities_losing_access(session, &nodes, &ca, &root).await?.len();
     let names: Vec<_> = old.iter().map(|one| one.status.node_name.clone()).collect();
     if !old.is_empty() {
-        session.out.print_note(&text!("pki-switches", nodes = names, others));
+        session.note(text!("pki-switches", nodes = names, others));
     }
     session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
     ca.activate_pending_root()?;
@@ -115,18 +115,18 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
     renew_own_certificate(session, &ca).await?;
     let losing_access = identities_losing_access(session, &nodes, &ca, &root).await?;
     print_who_loses_access(session, &losing_access);
-    session.out.print_note(&text!("pki-switched", others = losing_access.len()));
+    session.note(text!("pki-switched", others = losing_access.len()));
     // Only a successor CA has records without a fingerprint, and `pki renew` needs the fingerprint to find a certificate.
     let is_adopted = |record: &IssuedCertificate| {
         record.fingerprint.is_empty() && losing_access.iter().any(|name| record.identity.ends_with(name))
     };
     if ca.issued_certificates()?.iter().any(is_adopted) {
-        session.out.print_translated_note(&say!(session.out.lang, "keys-issue-anew"));
+        session.note(text!("keys-issue-anew"));
     }
     Ok(exit)
 }
 
-async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
+async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit> {
     let (mut ca, nodes) = open_ca_and_nodes(&args.step, session).await?;
     if ca.next_root().is_some() {
         let why = Phrase("cli-new-root-not-sign").to_string();
@@ -154,7 +154,7 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, F
     check_root_is_trusted_locally(session, &root)?;
     print_who_loses_access(session, &losing_access);
     if has_old_root {
-        session.out.print_note(&text!("pki-finishes", others));
+        session.note(text!("pki-finishes", others));
     }
     session.confirm(args.step.yes, &text!("cli-ask", label = nodes.label))?;
     ca.retire_old_roots()?;
@@ -166,12 +166,12 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, F
     copy_roots_to_context(session, &ca)?;
     revoke_old_root_certificates(session, &ca).await?;
     if !has_old_root {
-        session.print_hint(&say!(session.out.lang, "pki-root-unchanged"));
+        session.hint(text!("pki-root-unchanged"));
         return Ok(exit);
     }
     let bundle = ca.directory().join("ca.crt").display().to_string();
-    session.out.print_note(&text!("pki-finished", bundle));
-    session.out.print_translated_note(&say!(session.out.lang, "pki-copy-stick"));
+    session.note(text!("pki-finished", bundle));
+    session.note(text!("pki-copy-stick"));
     Ok(exit)
 }
 
@@ -179,7 +179,7 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, F
 async fn open_ca_and_nodes(
     args: &RotationStepArgs,
     session: &Session,
-) -> Result<(CertificateAuthority, NodeCertificates), Failure> {
+) -> Result<(CertificateAuthority, NodeCertificates)> {
     let ca = args.ca.open_for_signing(session)?;
     let nodes = NodeCertificates::fetch(session, &ca).await?;
     nodes.ensure_all_nodes_healthy()?;
@@ -187,10 +187,7 @@ async fn open_ca_and_nodes(
 }
 
 /// Sends the nodes a revocation list for every trusted root, if the CA uses such lists.
-async fn push_revocation_lists(
-    ca: &CertificateAuthority,
-    nodes: &NodeCertificates,
-) -> Result<Vec<InstallResult>, Failure> {
+async fn push_revocation_lists(ca: &CertificateAuthority, nodes: &NodeCertificates) -> Result<Vec<InstallResult>> {
     if !ca.has_revocation_lists()? {
         return Ok(Vec::new());
     }
@@ -200,7 +197,7 @@ async fn push_revocation_lists(
 }
 
 /// Checks that the CLI trusts `root`, because it must reach the nodes under their new certificates.
-fn check_root_is_trusted_locally(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
+fn check_root_is_trusted_locally(session: &Session, root: &Fingerprint) -> Result<()> {
     let ca = context::resolve_context(&session.global)?.context.ca;
     let pem = std::fs::read(&ca).map_err(|source| Failure::ReadFile { path: ca.clone(), source })?;
     if plantao_net::pki::root_fingerprints(&pem)?.contains(root) {
@@ -211,15 +208,15 @@ fn check_root_is_trusted_locally(session: &Session, root: &Fingerprint) -> Resul
 }
 
 /// Copies the CA's roots into a context that `setup` created. The files of any other context are left to their owner.
-fn copy_roots_to_context(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
+fn copy_roots_to_context(session: &Session, ca: &CertificateAuthority) -> Result<()> {
     if let Some(context) = operator_certificate::context_created_by_setup(session) {
         super::revoke::write_atomically(&context.ca, ca.roots_pem())?;
-        session.out.print_translated_note(&say!(session.out.lang, "pki-own-roots"));
+        session.note(text!("pki-own-roots"));
     }
     Ok(())
 }
 
-async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
+async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> Result<()> {
     let (Some(context), Some(own)) =
         (operator_certificate::context_created_by_setup(session), operator_certificate::own_certificate(session))
     else {
@@ -229,7 +226,7 @@ async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> 
     let is_new = ca.issued_certificates()?.iter().any(|record| record.serial == own.serial && record.root == root);
     if let (Identity::Unit { name, .. }, false, true) = (&own.identity, is_new, own.marks.leased) {
         operator_certificate::renew_operator_certificate(session, ca, &context, name).await?;
-        session.out.print_translated_note(&say!(session.out.lang, "pki-own-renewed"));
+        session.note(text!("pki-own-renewed"));
     }
     Ok(())
 }
@@ -239,15 +236,15 @@ async fn warn_of_lagging_web_apps(
     nodes: &NodeCertificates,
     ca: &CertificateAuthority,
     root: &Fingerprint,
-) -> Result<(), Failure> {
+) -> Result<()> {
     let behind = web_apps::wait_until_root_trusted(nodes, ca, &known_certificates(session).await?, root).await;
     if !behind.is_empty() {
-        session.out.print_stderr(&say!(session.out.lang, "pki-pages-behind", nodes = behind.join(", ")));
+        session.warn(text!("pki-pages-behind", nodes = behind.join(", ")));
     }
     Ok(())
 }
 
-async fn known_certificates(session: &Session) -> Result<Vec<KnownCertificate>, Failure> {
+async fn known_certificates(session: &Session) -> Result<Vec<KnownCertificate>> {
     Ok(session.admin_cluster()?.certificates().await?)
 }
 
@@ -257,7 +254,7 @@ async fn identities_losing_access(
     nodes: &NodeCertificates,
     ca: &CertificateAuthority,
     root: &Fingerprint,
-) -> Result<Vec<String>, Failure> {
+) -> Result<Vec<String>> {
     let issued = ca.issued_certificates()?;
     let known = known_certificates(session).await?;
     let mut left = unrenewed_identities(&issued, &known, &root.to_string(), unix_seconds(SystemTime::now()));
@@ -301,7 +298,7 @@ fn unrenewed_identities(
 
 fn print_who_loses_access(session: &Session, left: &[String]) {
     if !left.is_empty() {
-        session.out.print_translated_note(&say!(session.out.lang, "pki-left", names = left.join(", ")));
+        session.note(text!("pki-left", names = left.join(", ")));
     }
     print_operator_access_hint(session, left);
 }
@@ -314,7 +311,7 @@ fn print_operator_access_hint(session: &Session, left: &[String]) {
 
 /// Revokes the old root's certificates, so that `pki list` does not show them as valid. A caller under the old root cannot do
 /// this.
-async fn revoke_old_root_certificates(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
+async fn revoke_old_root_certificates(session: &Session, ca: &CertificateAuthority) -> Result<()> {
     let issued = ca.issued_certificates()?;
     let root = Some(ca.root_fingerprint().to_string());
     let is_old = |serial: &str| issued.iter().any(|record| record.serial == serial && record.root != root);

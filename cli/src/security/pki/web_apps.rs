@@ -7,7 +7,7 @@
 
 use super::nodes::{InstallResult, NodeCertificates, RespondingNode, failure_detail};
 use crate::certificates::ca::start_certificate_lease;
-use crate::failure::Failure;
+use crate::failure::Result;
 use crate::session::Session;
 use plantao_messages::say;
 use plantao_net::pki::{CertificateAuthority, IssuedCertificate, LeafSpec};
@@ -69,7 +69,7 @@ pub(super) async fn web_apps_under_old_root<'a>(
     nodes: &'a NodeCertificates,
     ca: &CertificateAuthority,
     root: &Fingerprint,
-) -> Result<Vec<(&'a RespondingNode, CallingPage, IssuedCertificate)>, Failure> {
+) -> Result<Vec<(&'a RespondingNode, CallingPage, IssuedCertificate)>> {
     let issued = ca.issued_certificates()?;
     let now = unix_seconds(SystemTime::now());
     let root = Some(root.to_string());
@@ -86,7 +86,7 @@ pub(super) async fn renew_web_app_certificates(
     session: &Session,
     nodes: &NodeCertificates,
     ca: &CertificateAuthority,
-) -> Result<Vec<InstallResult>, Failure> {
+) -> Result<Vec<InstallResult>> {
     let until = Instant::now() + RENEWAL_TIME_MAX;
     let root = ca.root_fingerprint();
     let name = |node: &RespondingNode| say!(session.out.lang, "pki-page-of", node = node.status.node_name);
@@ -120,7 +120,7 @@ async fn sign_web_app_certificate(
     node: &RespondingNode,
     web_app: CallingPage,
     old: &IssuedCertificate,
-) -> Result<String, Failure> {
+) -> Result<String> {
     let signed = ca.sign_request(&web_app.request_pem, &LeafSpec::from_record(old)?, SystemTime::now())?;
     start_certificate_lease(&session.admin_cluster()?, &signed.record).await?;
     let answer =

@@ -67,9 +67,8 @@ fn members_with_addresses(status: &GetStatusResponse, known: &[KnownNode]) -> Ve
     members.sort_by_key(|member| !member.keyed);
     let node = |member: &Member| {
         let calls = status.links.iter().filter(|link| link.to_node_id == member.node_id);
-        let detours = calls
-            .filter(|link| link.reachable || link.cut)
-            .map(|link| link.cut || link.reverse || link.relay_node_id != 0);
+        let calls = calls.filter(|link| link.reachable || link.cut);
+        let detours = calls.map(|link| link.cut || link.reverse || link.relay_node_id != 0);
         // While a node is down, nothing shows whether it is behind NAT, so the previous value is kept.
         let was_behind_nat = || known.iter().any(|node| node.id == member.node_id && node.behind_nat);
         Some(KnownNode {

@@ -5,7 +5,7 @@ mod follow;
 mod known_nodes;
 mod moved_relay;
 
-use crate::failure::{Failure, error_chain};
+use crate::failure::{Failure, Result, error_chain};
 use crate::session::options::GlobalOptions;
 use plantao_net::config::{Context, ContextsFile, Error};
 use std::path::PathBuf;
@@ -22,8 +22,15 @@ pub(crate) struct ResolvedContext {
     pub(crate) operator: Option<Context>,
 }
 
+impl ResolvedContext {
+    /// Returns the context's label, or else the cluster's name.
+    pub(crate) fn label(self) -> String {
+        if self.context.label.is_empty() { self.context.cluster } else { self.context.label }
+    }
+}
+
 /// Returns the path of the contexts file.
-pub(crate) fn contexts_path(global: &GlobalOptions) -> Result<PathBuf, Failure> {
+pub(crate) fn contexts_path(global: &GlobalOptions) -> Result<PathBuf> {
     match &global.config {
         Some(path) => Ok(path.clone()),
         None => ContextsFile::default_path().map_err(|_| Failure::NoContext { missing: "PLANTAO_CONFIG" }),
@@ -31,25 +38,17 @@ pub(crate) fn contexts_path(global: &GlobalOptions) -> Result<PathBuf, Failure> 
 }
 
 /// Applies flags and environment on top of the chosen context. Without a context, they must supply every setting.
-pub(crate) fn resolve_context(global: &GlobalOptions) -> Result<ResolvedContext, Failure> {
-    let complete = !global.endpoint.is_empty()
-        && global.cluster.is_some()
-        && global.ca.is_some()
-        && global.cert.is_some()
-        && global.key.is_some();
+pub(crate) fn resolve_context(global: &GlobalOptions) -> Result<ResolvedContext> {
+    let has_files = global.ca.is_some() && global.cert.is_some() && global.key.is_some();
+    let complete = !global.endpoint.is_empty() && global.cluster.is_some() && has_files;
     let base = if complete && global.context.is_none() { None } else { load_from_file(global)? };
     let mut context = match base {
         Some(context) => context,
         None => Context {
             cluster: global.cluster.clone().ok_or(Failure::NoContext { missing: "--cluster" })?,
-            label: String::new(),
-            endpoints: Vec::new(),
-            admin_endpoints: Vec::new(),
             ca: global.ca.clone().ok_or(Failure::NoContext { missing: "--ca" })?,
             cert: global.cert.clone().ok_or(Failure::NoContext { missing: "--cert" })?,
             key: global.key.clone().ok_or(Failure::NoContext { missing: "--key" })?,
-            admin_cert: None,
-            admin_key: None,
             ..Context::default()
         },
     };
@@ -79,21 +78,21 @@ fn override_with<T: Clone>(setting: &mut T, flag: Option<&T>) {
     }
 }
 
-fn load_from_file(global: &GlobalOptions) -> Result<Option<Context>, Failure> {
+fn load_from_file(global: &GlobalOptions) -> Result<Option<Context>> {
     let path = contexts_path(global)?;
-    let contexts = ContextsFile::load_or_empty(&path).map_err(|error| contexts_file_failure(&error))?;
+    let contexts = ContextsFile::load_or_empty(&path).map_err(contexts_file_failure)?;
     match contexts.get(global.context.as_deref(), &path) {
         Ok((name, context)) => Ok(Some(known_nodes::add_known_nodes(context, &name, &path))),
         Err(Error::NoCurrent) => Ok(None),
-        Err(error) => Err(contexts_file_failure(&error)),
+        Err(error) => Err(contexts_file_failure(error)),
     }
 }
 
 /// Converts an error of the contexts file into a failure.
-pub(crate) fn contexts_file_failure(error: &Error) -> Failure {
+pub(crate) fn contexts_file_failure(error: Error) -> Failure {
     match error {
-        Error::UnknownContext { name } => Failure::UnknownContext { name: name.clone() },
+        Error::UnknownContext { name } => Failure::UnknownContext { name },
         Error::NoCurrent => Failure::NoContext { missing: "--context" },
-        error => Failure::ContextFile { why: error_chain(error) },
+        error => Failure::ContextFile { why: error_chain(&error) },
     }
 }

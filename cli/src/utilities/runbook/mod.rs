@@ -11,14 +11,15 @@
 pub(crate) mod samples;
 
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, Result};
 use crate::monitoring::status;
+use crate::output::files::write_failure;
 use crate::output::pages::RunbookPage;
-use crate::output::{Items, Report, Table, pages as output};
+use crate::output::{Report, Table, pages as output};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
-use plantao_json::{Object, object};
+use plantao_json::object;
 use plantao_messages::runbook::{RunbookCluster, RunbookNode};
 use plantao_messages::todo::RUNBOOKS;
 use plantao_messages::{Lang, runbook};
@@ -42,18 +43,16 @@ pub(crate) struct RunbookArgs {
     force: bool,
 }
 
-pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit> {
     let contacts = args.contact.iter().map(|text| validate_contact(text)).collect::<Result<Vec<_>, _>>()?;
     if contacts.len() > CONTACTS_MAX {
-        let why = text!("cli-at-most-contacts-fit", contacts_max = CONTACTS_MAX).to_string();
-        return Err(Failure::BadValue { field: "--contact", why });
+        return Err(Failure::bad_value("--contact", text!("cli-at-most-contacts-fit", contacts_max = CONTACTS_MAX)));
     }
     let (cluster, label) = session.admin_cluster_and_label()?;
     let probes = status::poll_status(&cluster).await;
     let answers: Vec<GetStatusResponse> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).cloned().collect();
     let Some(mut description) = describe_cluster(&answers) else {
-        let why = status::first_error(&probes);
-        return Err(Failure::Connect { why });
+        return Err(Failure::Connect { why: status::first_error(&probes) });
     };
     let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
     let seen = status::ClusterStatus::merge(&probes);
@@ -80,8 +79,8 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
                 false => output::page_paths_report("runbook", &directory, &pages),
             };
             if args.force {
-                changed |= delete_stale_pages(&directory, &pages, &description.name)
-                    .map_err(|source| Failure::WriteFile { path: directory, source })?;
+                changed |=
+                    delete_stale_pages(&directory, &pages, &description.name).map_err(write_failure(&directory))?;
             }
             session.report_change(report, changed)?;
         }
@@ -90,9 +89,8 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
     }
     if let Some((leader, _)) = listed.filter(|_| !description.inventory.is_empty()) {
         // Marks the to-do item as done. Only printing by an operator is recorded, so errors are ignored.
-        let _ = leader
-            .settle_todo(SettleTodoRequest { id: RUNBOOKS.to_owned(), decision: Some(Decision::Done(StepDone {})) })
-            .await;
+        let request = SettleTodoRequest { id: RUNBOOKS.to_owned(), decision: Some(Decision::Done(StepDone {})) };
+        let _ = leader.settle_todo(request).await;
     }
     Ok(Exit::Done)
 }
@@ -124,7 +122,7 @@ fn delete_stale_pages(directory: &Path, pages: &[RunbookPage], cluster: &str) ->
 }
 
 /// Validates a contact: one line of bounded length, so that it cannot break a page.
-fn validate_contact(text: &str) -> Result<String, Failure> {
+fn validate_contact(text: &str) -> Result<String> {
     let why = if text.trim().is_empty() {
         Phrase("cli-empty").local()
     } else if text.len() > CONTACT_BYTES_MAX {
@@ -134,7 +132,7 @@ fn validate_contact(text: &str) -> Result<String, Failure> {
     } else {
         return Ok(text.trim().to_owned());
     };
-    Err(Failure::BadValue { field: "--contact", why: why.to_owned() })
+    Err(Failure::bad_value("--contact", why))
 }
 
 /// Concatenates all pages.
@@ -145,12 +143,7 @@ fn join_pages(pages: &[RunbookPage]) -> String {
 fn runbook_report(pages: &[RunbookPage]) -> Report {
     let item =
         |page: &RunbookPage| object! { file: &str = &page.file, title: &str = &page.title, text: &str = &page.text };
-    Report {
-        kind: "runbook",
-        head: Object::default(),
-        items: Items::Many("pages", pages.iter().map(item).collect()),
-        table: Table::default(),
-    }
+    Report::many("runbook", "pages", pages.iter().map(item), Table::default())
 }
 
 /// Builds the cluster's description from the responses. `None` if no node answered, or none knows a member.

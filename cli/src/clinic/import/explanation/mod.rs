@@ -156,11 +156,8 @@ impl ImportExplanation<'_> {
         let Self { report, lang, command_line, .. } = *self;
         let mut lines = self.refused.to_vec();
         if let Some(id) = report.id {
-            lines.push(say!(
-                lang,
-                "import-how-to-undo",
-                command = format!("{} import undo {id}", command_line.program)
-            ));
+            let command = format!("{} import undo {id}", command_line.program);
+            lines.push(say!(lang, "import-how-to-undo", command));
         }
         if let Some(why) = &report.stopped {
             let known = report.stopped_code.and_then(codes::find_code);
