@@ -78,7 +78,9 @@ fn json_schema_and_sources_agree_on_kinds_and_keys() {
         let (kind, rest) = rest.split_once("\",")?;
         rest.trim_start().starts_with("head").then_some(kind)
     });
-    let made: Vec<&str> = made.collect();
+    let constructors = ["Report::one(\"", "Report::many(\"", "Report::text(\""];
+    let built = constructors.into_iter().flat_map(|start| sources.split(start).skip(1));
+    let made: Vec<&str> = made.chain(built.filter_map(|rest| rest.split('"').next())).collect();
     assert!(made.len() > 40, "{made:?}");
     let undescribed: Vec<&&str> = made.iter().filter(|kind| !kinds.contains(**kind)).collect();
     assert!(undescribed.is_empty(), "these kinds are not in tests/json/schema.txt: {undescribed:?}");
