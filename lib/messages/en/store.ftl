@@ -18,7 +18,6 @@ store-check-passphrase = check the passphrase, key file or credential; wrong att
 store-restore-slot-file-from-second = restore the slot's file from its second copy, or make a new slot with the recovery key
 store-slot-wrong-secret = the passphrase or key file does not open the key slot
 store-note-full = the read audit journal is full
-store-fs-exposed = { $path } is accessible to other users (mode { $mode }): it must be 600 or 400
 store-fs-too-large = { $path } is larger than { $bytes_max } bytes
 store-identity-format = the node's identity has format { $found }, and this version reads { $format }
 store-identity-damaged = the node's identity is damaged

@@ -18,7 +18,6 @@ store-check-passphrase = confira a senha, o arquivo de chave ou a credencial; er
 store-restore-slot-file-from-second = recupere o arquivo a partir da segunda cópia dele, ou refaça-o com a chave de recuperação
 store-slot-wrong-secret = a senha ou o arquivo de chave não é o certo
 store-note-full = o registro local de leituras (auditoria) está cheio
-store-fs-exposed = outros usuários podem abrir { $path } (modo { $mode }): o modo precisa ser 600 ou 400
 store-fs-too-large = { $path } tem mais de { $bytes_max } bytes
 store-identity-format = a identidade do nó está no formato { $found }, e esta versão lê o { $format }
 store-identity-damaged = a identidade do nó está danificada

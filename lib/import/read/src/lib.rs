@@ -6,7 +6,7 @@
 //!          ZIP, gzip               ├► calendar  ICS                     ─┼► Entry: a place, and an item or a problem
 //!                                  └► media     images, DICOM, PDF      ─┘
 //! ```
-//! [`Export::open`] reads every file once, to say what it is and to count its items. [`Export::read_back_phase`] then reads the files of one
+//! [`Export::open`] reads every file once, to say what it is and to count its items. [`Export::read_phase`] then reads the files of one
 //! [`Phase`] again, so no file has to fit into memory.
 
 mod calendar;

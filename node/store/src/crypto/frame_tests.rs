@@ -233,7 +233,14 @@ fn frame_with_an_unknown_algorithm_or_kind_is_refused_as_unknown() {
 #[test]
 fn only_frames_with_personal_data_are_padded() {
     for kind in FrameKind::VARIANTS {
-        let describes_a_person = (*kind as u8) < 16;
+        use FrameKind as K;
+        let describes_a_person = match kind {
+            K::Record | K::Demographics | K::Appointment | K::Reason | K::Consent => true,
+            K::Directory | K::Image | K::Person | K::Request | K::Computer => true,
+            K::WrappedDataKey | K::WrappedEpochKey | K::RootSlot | K::StorageSlot | K::RecoverySlot => false,
+            K::LogPayload | K::StateRow | K::SnapshotPart | K::JournalEntry => false,
+            K::Chunk | K::ArchiveFile | K::OutboxPart => false,
+        };
         assert_eq!(kind.is_padded(), describes_a_person, "{kind:?}");
         for length in [0, 1, 251, 252, 253, 508, 509, 5_000] {
             let plaintext = vec![b'x'; length];

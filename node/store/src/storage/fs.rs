@@ -9,7 +9,7 @@ use crate::storage::directory_lock::{DirectoryLock, LockError};
 use plantao_text::text;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 /// The suffix of files that are being written. Such a file left by a crash may be deleted.
@@ -31,9 +31,6 @@ pub enum FsError {
     /// The path is not a regular file.
     #[error("{}", text!("store-source-not-afile", path))]
     NotAFile { path: PathBuf },
-    /// Users other than the owner have access to the file.
-    #[error("{}", text!("store-fs-exposed", path, mode = format!("{mode:03o}")))]
-    Exposed { path: PathBuf, mode: u32 },
 }
 
 impl FsError {
@@ -131,19 +128,6 @@ pub fn read_bounded(path: &Path, bytes_max: u64) -> Result<Vec<u8>, FsError> {
         return Err(FsError::TooLarge { path: path.to_owned(), bytes_max });
     }
     Ok(bytes)
-}
-
-/// Refuses a secret's file that is not a regular file, or that group or others may read, write or run.
-pub fn check_owner_only_file(path: &Path) -> Result<(), FsError> {
-    let metadata = fs::metadata(path).map_err(io_error("read", path))?;
-    if !metadata.is_file() {
-        return Err(FsError::NotAFile { path: path.to_owned() });
-    }
-    let mode = metadata.mode() & 0o777;
-    if mode & 0o077 != 0 {
-        return Err(FsError::Exposed { path: path.to_owned(), mode });
-    }
-    Ok(())
 }
 
 /// Returns the directory of `path`, or `.` for a bare file name.
@@ -311,7 +295,7 @@ mod tests {
         write_durably(&path, b"second").unwrap();
         assert_eq!(read_bounded(&path, 6).unwrap(), b"second");
         assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
-        check_owner_only_file(&path).unwrap();
+        assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
     }
 
     #[test]
@@ -326,25 +310,12 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_that_others_can_read_is_refused() {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("key");
-        write_durably(&path, b"secret").unwrap();
-        for mode in [0o640, 0o604, 0o620, 0o601] {
-            fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
-            assert!(matches!(check_owner_only_file(&path), Err(FsError::Exposed { .. })), "{mode:o}");
-        }
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o400)).unwrap();
-        check_owner_only_file(&path).unwrap();
-    }
-
-    #[test]
     fn directories_are_created_with_their_parents_and_owner_only_permissions() {
         let directory = tempfile::tempdir().unwrap();
         let data = DataDir::new(directory.path().join("a/b"));
         data.create().unwrap();
         data.create().unwrap();
         assert!(!data.log_dir().exists());
-        assert_eq!(fs::metadata(data.journal_dir()).unwrap().mode() & 0o777, 0o700);
+        assert_eq!(fs::metadata(data.journal_dir()).unwrap().permissions().mode() & 0o777, 0o700);
     }
 }

@@ -284,7 +284,6 @@ async fn render_page(req: &StaffRequest) -> PageResult {
     let page = ConsentsPage {
         is_brief,
         req,
-
         header: PatientHeader::new(req, &patient, PatientTab::Consents).render()?,
         address: format!("/termos?paciente={}", patient.id),
         duplicates: patient.merged_ids(),

@@ -78,7 +78,6 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     let pairs = super::duplicates::list(&req, patient.stored.id.clone(), 0).await.unwrap_or_default().pairs;
     let page = RegistrationPage {
         req: &req,
-
         header,
         patient: &patient,
         duplicates: &duplicates,

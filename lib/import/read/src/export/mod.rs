@@ -92,7 +92,7 @@ impl Export {
         &self.outlines
     }
 
-    /// Returns the number of entries that [`Self::read_back_phase`] yields.
+    /// Returns the number of entries that [`Self::read_phase`] yields.
     pub fn entry_count(&self, phase: Phase) -> u64 {
         self.outlines.iter().map(|outline| u64::from(outline.entries[phase as usize])).sum()
     }
