@@ -47,9 +47,8 @@ pub fn read_sources(folder: &Path) -> io::Result<ManualFiles> {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if entry.file_type()?.is_dir() {
-            files.extend(
-                read_sources(&entry.path())?.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)),
-            );
+            let below = read_sources(&entry.path())?;
+            files.extend(below.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)));
         } else {
             files.insert(name, fs::read(entry.path())?.into());
         }
@@ -72,10 +71,8 @@ pub fn export_site(sources: &ManualFiles) -> io::Result<ManualFiles> {
     };
     site.insert("index.html".into(), render_page(sources, PORTUGUESE.contents)?.into());
     for language in [PORTUGUESE, ENGLISH] {
-        site.insert(
-            language.printable.into(),
-            html_document(&language, language.emergency, &render_printable(sources, &language, &embed)?).into(),
-        );
+        let body = render_printable(sources, &language, &embed)?;
+        site.insert(language.printable.into(), html_document(&language, language.emergency, &body).into());
     }
     Ok(site)
 }

@@ -90,9 +90,8 @@ impl SearchIndex {
         for (at, render::Section { heading, anchor, text }) in sections.into_iter().enumerate() {
             let (heading_terms, text_terms) = (search_terms(&heading), search_terms(&text));
             let text_weight = 1.0 / (1.0 - LENGTH_EFFECT + LENGTH_EFFECT * text_terms.len() as f32 / SECTION_TERMS);
-            for (field, weight) in
-                [(&title_terms, TITLE_WEIGHT), (&heading_terms, HEADING_WEIGHT), (&text_terms, text_weight)]
-            {
+            let fields = [(&title_terms, TITLE_WEIGHT), (&heading_terms, HEADING_WEIGHT), (&text_terms, text_weight)];
+            for (field, weight) in fields {
                 for term in field {
                     let postings = self.postings.entry(term.clone()).or_default();
                     match postings.last_mut() {

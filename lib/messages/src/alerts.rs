@@ -36,7 +36,7 @@ pub static ALERTS: &[AlertPage] = alerts!["PlantaoAttention", "PlantaoFault", "P
 pub fn find_alert(name: &str) -> Option<&'static AlertPage> {
     let short = |name: &str| {
         let lower = name.to_ascii_lowercase();
-        lower.strip_prefix("plantao").map_or_else(|| lower.clone(), str::to_owned)
+        lower.strip_prefix("plantao").unwrap_or(&lower).to_owned()
     };
     ALERTS.iter().find(|alert| short(alert.name) == short(name))
 }
@@ -44,10 +44,7 @@ pub fn find_alert(name: &str) -> Option<&'static AlertPage> {
 impl AlertPage {
     /// Returns the whole page as Markdown.
     pub const fn markdown(&self, lang: Lang) -> &'static str {
-        match lang {
-            Lang::PtBr => self.pt_br,
-            Lang::En => self.en,
-        }
+        pick_language(lang, self.pt_br, self.en)
     }
 
     /// Whether the alert must wake the operator on call.

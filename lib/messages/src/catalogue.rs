@@ -9,7 +9,7 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue};
 use plantao_text::{Catalogue, Phrase, Text};
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 macro_rules! files {
     ($($name:literal)*) => {
@@ -40,7 +40,7 @@ inventory::submit!(Catalogue {
 struct MessageFile {
     bundle: FluentBundle<FluentResource>,
     /// The phrases that were asked for and had to be put together.
-    phrases: std::sync::Mutex<HashMap<String, &'static str>>,
+    phrases: Mutex<HashMap<String, &'static str>>,
 }
 
 impl Lang {
@@ -68,8 +68,7 @@ impl Lang {
         Some(match self.format(id, None)? {
             Cow::Borrowed(text) => text,
             Cow::Owned(text) => {
-                let mut phrases =
-                    self.message_file(id).phrases.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+                let mut phrases = self.message_file(id).phrases.lock().unwrap_or_else(PoisonError::into_inner);
                 phrases.entry(id.to_owned()).or_insert_with(|| text.leak())
             }
         })

@@ -84,10 +84,8 @@ pub fn claim_answer_sentence(
 ) -> String {
     let age = format_span(age_ms);
     let text = match status {
-        "holds" => read_age_ms.map_or_else(
-            || say!(lang, "claim-holds", age),
-            |read_ms| say!(lang, "claim-restored", age, read = format_span(read_ms)),
-        ),
+        "holds" if let Some(read_ms) = read_age_ms => say!(lang, "claim-restored", age, read = format_span(read_ms)),
+        "holds" => say!(lang, "claim-holds", age),
         "limit" => say!(lang, "claim-limit", why),
         "fails" => say!(lang, "claim-fails", age, why),
         _ => say!(lang, "claim-unknown", age, why),

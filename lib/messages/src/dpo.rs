@@ -141,8 +141,12 @@ const SAFEGUARDS_TEXT: &str =
     "Nomes, contatos, prontuários e imagens são guardados cifrados, e toda consulta a eles fica registrada.";
 const PRACTICE_BANNER: &str = "SIMULADO: NÃO ENVIAR\n\n";
 
+fn placeholder(what: &str) -> String {
+    format!("[PREENCHER: {what}]")
+}
+
 fn or_placeholder(text: &str, what: &str) -> String {
-    if text.is_empty() { format!("[PREENCHER: {what}]") } else { text.to_owned() }
+    if text.is_empty() { placeholder(what) } else { text.to_owned() }
 }
 
 impl IncidentFacts {
@@ -153,47 +157,30 @@ impl IncidentFacts {
         });
         let size = if self.is_small_business { " Declara-se agente de tratamento de pequeno porte." } else { "" };
         let delay = if self.is_late {
-            or_placeholder("", "por que a comunicação não foi feita no prazo")
+            placeholder("por que a comunicação não foi feita no prazo")
         } else {
-            "Não se aplica.".to_owned()
+            "Não se aplica.".into()
         };
+        let safeguards = format!("{SAFEGUARDS_TEXT} {}", placeholder("outras medidas da clínica"));
+        let risks = if self.assessment.is_empty() { self.risks_text() } else { self.assessment.clone() };
+        let period = or_placeholder(&self.period, "quando ocorreu");
+        let description = or_placeholder(&self.description, "o que aconteceu, e a causa");
         let items = [
             ("Natureza e categoria dos dados", self.affected_data_text()),
-            ("Titulares afetados", or_placeholder(&affected.unwrap_or_default(), "defina quem foi afetado")),
-            (
-                "Medidas de segurança antes e depois do incidente",
-                format!("{SAFEGUARDS_TEXT} {}", or_placeholder("", "outras medidas da clínica")),
-            ),
-            (
-                "Riscos e possíveis impactos aos titulares",
-                if self.assessment.is_empty() { self.risks_text() } else { self.assessment.clone() },
-            ),
+            ("Titulares afetados", affected.unwrap_or_else(|| placeholder("defina quem foi afetado"))),
+            ("Medidas de segurança antes e depois do incidente", safeguards),
+            ("Riscos e possíveis impactos aos titulares", risks),
             ("Motivo da demora", delay),
             ("Medidas para reverter ou mitigar os efeitos", or_placeholder(&self.measures, "o que foi feito")),
-            (
-                "Datas",
-                format!(
-                    "Ocorrência: {}. Conhecimento: {}.",
-                    or_placeholder(&self.period, "quando ocorreu"),
-                    self.known_day
-                ),
-            ),
+            ("Datas", format!("Ocorrência: {period}. Conhecimento: {}.", self.known_day)),
             ("Encarregado", or_placeholder(&self.officer, "nome e contato do encarregado")),
             ("Controlador", or_placeholder(&self.controller, "nome e CNPJ da clínica") + size),
             ("Operadores", or_placeholder(&self.processors, "empresas envolvidas, se houver")),
-            (
-                "Descrição do incidente e causa principal",
-                format!("{}\n{}", self.title, or_placeholder(&self.description, "o que aconteceu, e a causa")),
-            ),
-            (
-                "Total de titulares na atividade afetada",
-                or_placeholder("", "total de pacientes, que está no inventário"),
-            ),
+            ("Descrição do incidente e causa principal", format!("{}\n{description}", self.title)),
+            ("Total de titulares na atividade afetada", placeholder("total de pacientes, que está no inventário")),
         ];
-        self.format_letter(
-            "Comunicação de incidente de segurança à ANPD (Resolução CD/ANPD nº 15/2024, art. 6º)\n",
-            &items,
-        )
+        let opening = "Comunicação de incidente de segurança à ANPD (Resolução CD/ANPD nº 15/2024, art. 6º)\n";
+        self.format_letter(opening, &items)
     }
 
     /// Drafts the notice to patients, with the seven items of art. 9. It omits the officer's notes, which may name staff.
@@ -203,16 +190,16 @@ impl IncidentFacts {
             or_placeholder(&self.controller, "nome da clínica")
         );
         let mut items = vec![
-            ("O que aconteceu", or_placeholder("", "o ocorrido, em palavras simples")),
+            ("O que aconteceu", placeholder("o ocorrido, em palavras simples")),
             ("Quais dados", self.affected_data_text()),
             ("Como os dados são protegidos", SAFEGUARDS_TEXT.to_owned()),
             ("Quais são os riscos", self.risks_text()),
-            ("O que fizemos", or_placeholder("", "as medidas tomadas, em palavras simples")),
+            ("O que fizemos", placeholder("as medidas tomadas, em palavras simples")),
             ("Quando soubemos", format!("Em {}.", self.known_day)),
             ("Com quem falar", or_placeholder(&self.officer, "nome e contato do encarregado")),
         ];
         if self.is_late {
-            items.push(("Por que avisamos só agora", or_placeholder("", "o motivo da demora")));
+            items.push(("Por que avisamos só agora", placeholder("o motivo da demora")));
         }
         self.format_letter(&opening, &items)
     }
@@ -225,39 +212,34 @@ impl IncidentFacts {
             or_placeholder(&self.controller, "nome e CNPJ da clínica"),
             self.known_day
         );
+        let means = or_placeholder(means, "telefone, e-mail, carta ou aviso público");
         let items = [
-            ("Processo na ANPD", or_placeholder("", "número do processo")),
+            ("Processo na ANPD", placeholder("número do processo")),
             ("Data da comunicação", day.to_owned()),
-            (
-                "Meios de comunicação ou de divulgação",
-                or_placeholder(means, "telefone, e-mail, carta ou aviso público"),
-            ),
+            ("Meios de comunicação ou de divulgação", means),
             ("Encarregado", or_placeholder(&self.officer, "nome e contato do encarregado")),
         ];
         self.format_letter(&opening, &items)
     }
 
     fn affected_data_text(&self) -> String {
+        let all =
+            "Cadastro (nome, CPF, contatos), agenda, prontuário, fotos e documentos, que são dados sensíveis de saúde.";
         match self.keys_lost {
-            Some(true) => "Cadastro (nome, CPF, contatos), agenda, prontuário, fotos e documentos, que são dados sensíveis de saúde. \
-                 As chaves que os abrem também foram perdidas."
-                .to_owned(),
+            Some(true) => format!("{all} As chaves que os abrem também foram perdidas."),
             Some(false) => "Uma cópia cifrada de cadastro, prontuário, fotos e documentos, sem as chaves que a abrem. \
                  Os horários da agenda e os códigos internos podem ser lidos nela, sem os nomes dos pacientes."
                 .to_owned(),
-            None => format!(
-                "Cadastro (nome, CPF, contatos), agenda, prontuário, fotos e documentos, que são dados sensíveis de saúde. {}",
-                or_placeholder("", "retire o que não foi acessado")
-            ),
+            None => format!("{all} {}", placeholder("retire o que não foi acessado")),
         }
     }
 
     fn risks_text(&self) -> String {
         let usual = "Exposição de informações de saúde, e golpes em nome da clínica.";
         if self.keys_lost == Some(false) {
-            or_placeholder("", "os riscos que restam com os dados cifrados")
+            placeholder("os riscos que restam com os dados cifrados")
         } else {
-            format!("{usual} {}", or_placeholder("", "confira e complete"))
+            format!("{usual} {}", placeholder("confira e complete"))
         }
     }
 

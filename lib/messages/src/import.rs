@@ -2,7 +2,8 @@
 
 use crate::functions::capitalised;
 use crate::{Lang, codes, say};
-use plantao_text::{Text, code};
+use plantao_text::Text;
+use plantao_text::code::{BAD_SHAPE, DOCUMENT_TOO_LARGE, ID_SEEN_BEFORE, LINE_TOO_LONG, NOT_JSON, NOT_UTF8};
 
 /// The program that shows a remedy. The web app has no options and no commands, and speaks only Portuguese.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -23,14 +24,7 @@ impl Frontend {
 }
 
 /// Codes whose English has a position or a size in it, which the text of the code lacks.
-const WITH_VALUES: [u32; 6] = [
-    code::LINE_TOO_LONG,
-    code::NOT_UTF8,
-    code::NOT_JSON,
-    code::BAD_SHAPE,
-    code::ID_SEEN_BEFORE,
-    code::DOCUMENT_TOO_LARGE,
-];
+const WITH_VALUES: [u32; 6] = [LINE_TOO_LONG, NOT_UTF8, NOT_JSON, BAD_SHAPE, ID_SEEN_BEFORE, DOCUMENT_TOO_LARGE];
 
 /// What to do about a code that an import met; `None` if this version does not know the code.
 pub fn remedy(frontend: Frontend, code: u32) -> Option<&'static str> {
@@ -65,12 +59,8 @@ pub struct ImportProblem<'a> {
 impl ImportProblem<'_> {
     /// The whole sentence: `a.csv:7, coluna “Data”: a data ou a hora não é válida (PLT-9212) → escreva como …`.
     pub fn sentence(&self, frontend: Frontend) -> String {
-        format!(
-            "{}: {} → {}",
-            self.location(frontend),
-            self.with_code(self.description(frontend.lang())),
-            self.remedy(frontend)
-        )
+        let problem = self.with_code(self.description(frontend.lang()));
+        format!("{}: {problem} → {}", self.location(frontend), self.remedy(frontend))
     }
 
     /// The sentence without the file and the line, for the column of reasons in a file of refused rows.
@@ -117,17 +107,13 @@ impl ImportProblem<'_> {
 
     /// Returns the remedy.
     pub fn remedy(&self, frontend: Frontend) -> String {
-        match self.code.and_then(|code| remedy(frontend, code)) {
-            Some(remedy) => remedy.to_owned(),
-            None => frontend.lang().say(&self.help),
-        }
+        let of_code = self.code.and_then(|code| remedy(frontend, code));
+        of_code.map_or_else(|| frontend.lang().say(&self.help), str::to_owned)
     }
 
     fn generic_description(&self, lang: Lang) -> String {
-        match self.code.and_then(codes::find_code) {
-            Some(code) => code.description(lang).to_owned(),
-            None => lang.say(&self.why),
-        }
+        let code = self.code.and_then(codes::find_code);
+        code.map_or_else(|| lang.say(&self.why), |code| code.description(lang).to_owned())
     }
 
     fn description_with_values(&self, lang: Lang) -> Option<String> {

@@ -18,147 +18,116 @@ pub struct ManagerTask {
     pub button: Option<(&'static str, &'static str)>,
 }
 
-const fn task(title: &'static str, step: &'static str) -> ManagerTask {
-    ManagerTask { title, step, button: None }
+/// Declares one constant for each row: its name, the title, the step, and perhaps a button.
+macro_rules! tasks {
+    (@button) => { None };
+    (@button $button:tt) => { Some($button) };
+    ($($name:ident: $title:expr, $step:expr $(, button $button:tt)?;)*) => {
+        $(pub const $name: ManagerTask =
+            ManagerTask { title: $title, step: $step, button: tasks!(@button $($button)?) };)*
+    };
 }
 
-impl ManagerTask {
-    const fn with_button(self, caption: &'static str, address: &'static str) -> Self {
-        Self { button: Some((caption, address)), ..self }
-    }
+tasks! {
+    NEEDS_UPKEEP: "Um computador precisa de manutenção", TELL_IT;
+    CANNOT_DECRYPT: "Um computador não consegue abrir os dados dos pacientes", CALL_IT;
+    DATA_DIFFER: "As unidades mostram dados diferentes", CALL_IT;
+    NO_LINK: "Há computadores sem conexão entre si", "Confira a internet das unidades, e avise a TI.";
+    DISK_SPACE: "O disco de um computador está ficando cheio", TELL_IT;
+    CATCHING_UP: "Um computador ainda está se pondo em dia", "Se durar mais de uma hora, avise a TI.";
+    ONE_UNIT_ONLY: "Há trabalho salvo em uma só unidade",
+        "Ele é enviado quando a conexão volta. Não troque esse computador.";
+    PENDING_ITEMS: "Há pendências do trabalho sem internet",
+        "Um paciente pode estar contando com um horário que não tem.", button("Abrir Pendências", "/pendencias");
+    OUTBOX_CLOSED: "Uma unidade sem internet não consegue mais salvar", CALL_IT;
+    DISKS_FULL: "Os discos estão cheios, e nada é gravado", CALL_IT;
+    OUTBOX_AT_RISK: "O trabalho sem internet não está garantido", TELL_IT;
+    RENEW_CERTIFICATES: "Há certificados a renovar", TELL_IT;
+    CANNOT_STORE: "Um computador não consegue gravar", CALL_IT;
+    WRONG_CLOCK: "O relógio de um computador está errado", TELL_IT;
+    BACKUP_FAILED: "Um backup falhou", TELL_IT;
+    PLUG_IN_DISK: "Conecte o disco de backup", "“Backups” mostra qual está atrasado.",
+        button("Ver como", "/ajuda/equipe/disco-de-backup.html");
+    DRILL_FAILED: "Um simulado não trouxe os dados de volta", TELL_IT;
+    BUCKET_LATE: "O backup na nuvem está atrasado", TELL_IT;
+    UNPLUG_DISK: "Desconecte o disco de backup", "Conectado, ele não protege contra o sequestro dos dados.",
+        button("Ver como", "/ajuda/equipe/disco-de-backup.html");
+    RESTORE_IMAGES: "Falta trazer as imagens de volta do backup", "Guarde o disco de backup até a TI terminar.";
+    MAIL_FAILS: "Os avisos por e-mail não estão saindo", TELL_IT;
+    MONITOR_UNREACHED: "O monitor externo não recebe o sinal da rede", TELL_IT;
+    WEB_APP: "A página de uma unidade parou", TELL_IT;
+    IMPORT_LATE: "Uma importação periódica está atrasada ou incompleta", TELL_IT,
+        button("Ver as importações", "/importar");
+    KEY_ROTATION: "Há uma troca de chaves em andamento", "Confira com a TI se o pedido é dela.",
+        button("Ver a troca", "/privacidade/chaves");
+    RECOVERY_KEY: "A chave de recuperação não é conferida há mais de um ano", "Confira-a junto com a TI.";
+    ERASURE_LIST: "Falta conferir a lista de eliminações", "Se houve eliminações, a lista chegou por e-mail.",
+        button("Ver a lista", "/privacidade/lista");
+    INVITE_AGAIN: "Há pessoas que precisam de um novo convite",
+        "O aplicativo autenticador delas é anterior à troca de chaves.", button("Ver as pessoas", "/pessoas");
+    COMPUTER_BACKUP: USE_FINDING_TITLE, TELL_IT, button("Ver o computador", "#computers");
+    SUSPENDED_BROWSERS: "Há navegadores suspensos", "Confirme os que continuam na clínica.",
+        button("Ver os navegadores", "#browsers");
+    GATEWAY_FAULT: "Há um problema no acesso de contingência, que a equipe usa quando o computador para", TELL_IT;
+    LOCK_REFUSED: "A rede se recusa a desbloquear um computador trancado", "Libere-o só se ele está na unidade.",
+        button("Ver a tranca", "#locks");
+    UNLOCK_CODE: "Confira o código de desbloqueio do computador trancado", "Faça isso na própria unidade.",
+        button("Ver a tranca", "#locks");
+    UNLOCK_AT_RISK: "Um computador trancado pode não se desbloquear sozinho", TELL_IT;
+    MISSING_IMAGES: "Faltam imagens em um computador, ou elas estão danificadas", TELL_IT;
+    PLAIN_FINDING: USE_FINDING_TITLE, TELL_IT;
+    DAMAGED_IMAGES: "Um computador achou imagens danificadas no último dia, e buscou cópias boas", TELL_IT;
+    SILENT_NODE: USE_FINDING_TITLE, "Confira a energia e a internet de lá, e avise a TI.",
+        button("Ver o que fazer", "/ajuda/equipe/computador-parou.html");
+    UNREACHABLE_NODE: USE_FINDING_TITLE, "Se a internet daqui funciona, confira a energia e a internet de lá.";
+    CANNOT_RUN: "O Plantão não consegue iniciar em um computador", CALL_IT;
+    NO_MAJORITY: "Este computador perdeu o contato com a maior parte da rede",
+        "Confira a internet desta unidade e ligue para a TI. Onde a página diz PODE TRABALHAR, a equipe continua.";
+    NO_RELAY: "Há computadores sem conexão entre si",
+        "Confira a internet desta unidade e ligue para a TI. Onde a página diz PODE TRABALHAR, a equipe continua.";
+    NO_UNIT: "Nenhuma unidade consegue abrir os dados dos pacientes", CALL_IT;
+    FAILOVER_PAUSED: "A TI suspendeu a troca automática entre os computadores", "Pergunte se o serviço já terminou.";
+    FEW_VOTERS: "Se um computador parar, nenhum outro assume", "Peça à TI uma rede de três computadores.";
+    CROWDED_SITE: "Se um prédio ficar sem energia, a rede não confirma o trabalho", TELL_IT;
+    ONE_RELAY: "A conexão entre as unidades depende de um só computador", TELL_IT;
+    BAD_ADDRESSES: "Os computadores podem ter dificuldade para se conectar entre si", TELL_IT;
+    BAD_DISK: "O disco de um computador é lento, inadequado ou tem defeito", TELL_IT;
+    PLAIN_DISK: "O disco de um computador não é criptografado por inteiro", TELL_IT;
+    OFF_SITE_DISK: "O disco do servidor externo mostra códigos e horários, mas não nomes nem prontuários", TELL_IT;
+    SHARED_MEDIUM: "As cópias podem não estar em discos diferentes", TELL_IT;
+    UNSAFE_KEYS: "As chaves de um computador não estão bem guardadas", TELL_IT;
+    NOT_LOCKED: USE_FINDING_TITLE, "Peça à TI para trancá-lo.";
+    LIST_INCOMPLETE: "Falta a resposta de um computador, e esta lista pode estar incompleta",
+        "Confira de novo em um minuto.";
+    FINISH_UPGRADE: "Falta concluir uma atualização do Plantão", TELL_IT;
+    FEW_COPIES: "Nem tudo tem três cópias conferidas", TELL_IT;
+    NO_UNITS: "Falta cadastrar as unidades", TELL_IT;
+    NO_MAIL: USE_FINDING_TITLE, "Dê à TI os endereços que devem ser avisados.";
+    MAIL_HELD: "Os avisos por e-mail estão retidos desde a restauração", TELL_IT;
+    NO_BACKUP: "Falta um backup desconectado da rede", "Peça à TI para preparar um disco de backup.",
+        button("Ver como", "/ajuda/equipe/disco-de-backup.html");
+    COPY_LACKS: "Faltam imagens em um backup", TELL_IT;
+    NO_TRIAL_RESTORE: "Um backup ainda não foi restaurado em teste", TELL_IT;
+    WORN_DISK: "Um disco de backup está falhando", "Peça um disco novo à TI.";
+    NO_DRILL: "Falta um simulado de recuperação recente e dentro da meta", "Peça um à TI.";
+    NO_COMPUTER_BACKUP: "Um computador da clínica está sem fazer backup",
+        "Veja qual no fim desta página, e avise a TI.";
+    NO_GATEWAY: "Se o computador de uma unidade parar, a equipe dela não continua", TELL_IT;
+    UNREADY_BROWSER: "Há navegadores que não continuariam se o computador da unidade parasse",
+        "Peça à TI para prepará-los, ou diga quais não fazem falta.", button("Ver os navegadores", "#door");
+    REVIEW_ACCESS: USE_FINDING_TITLE, "Mantenha ou encerre cada acesso.", button("Revisar os acessos", "/pessoas");
+    READMIT_STAFF: USE_FINDING_TITLE, "Confirme quem ainda trabalha na clínica.",
+        button("Revisar os acessos", "/pessoas");
+    EMERGENCY_ACCESS: USE_FINDING_TITLE, "Confira se cada motivo justifica o acesso.",
+        button("Ler os motivos", "/pessoas");
+    MANAGER_WAITS: USE_FINDING_TITLE, "Se ninguém pediu isso, ligue para a TI e avise o encarregado de dados.";
+    PROGRAM_SECRETS: USE_FINDING_TITLE, "Gere um novo segredo para cada um em Pessoas, Programas.";
+    ORPHANED_KEY: "Um ex-operador pode ter a chave de um programa", TELL_IT;
+    ROTATION_STEPS: "Faltam passos da troca de chaves", "Guarde a chave de recuperação antiga até a TI terminar.";
+    REMOVED_NODE_KEYS: "Um computador que saiu da rede ainda pode abrir os dados",
+        "Se ele foi furtado, a TI precisa trocar as chaves. Se foi destruído, diga isso a ela.";
+    NEW_CERTIFICATES: "Faltam certificados novos depois da restauração", TELL_IT;
+    FORMER_KEYS: "A restauração pode ter trazido de volta chaves antigas", TELL_IT;
+    CANCELLED_ERASURE: USE_FINDING_TITLE, "Avise o encarregado de dados, que precisa pedi-la de novo.";
+    ERASED_ON_COPY: "Uma cópia antiga ainda tem dados de pacientes eliminados", "Peça à TI para limpá-la.";
 }
-
-pub const NEEDS_UPKEEP: ManagerTask = task("Um computador precisa de manutenção", TELL_IT);
-pub const CANNOT_DECRYPT: ManagerTask = task("Um computador não consegue abrir os dados dos pacientes", CALL_IT);
-pub const DATA_DIFFER: ManagerTask = task("As unidades mostram dados diferentes", CALL_IT);
-pub const NO_LINK: ManagerTask =
-    task("Há computadores sem conexão entre si", "Confira a internet das unidades, e avise a TI.");
-pub const DISK_SPACE: ManagerTask = task("O disco de um computador está ficando cheio", TELL_IT);
-pub const CATCHING_UP: ManagerTask =
-    task("Um computador ainda está se pondo em dia", "Se durar mais de uma hora, avise a TI.");
-pub const ONE_UNIT_ONLY: ManagerTask =
-    task("Há trabalho salvo em uma só unidade", "Ele é enviado quando a conexão volta. Não troque esse computador.");
-pub const PENDING_ITEMS: ManagerTask =
-    task("Há pendências do trabalho sem internet", "Um paciente pode estar contando com um horário que não tem.")
-        .with_button("Abrir Pendências", "/pendencias");
-pub const OUTBOX_CLOSED: ManagerTask = task("Uma unidade sem internet não consegue mais salvar", CALL_IT);
-pub const DISKS_FULL: ManagerTask = task("Os discos estão cheios, e nada é gravado", CALL_IT);
-pub const OUTBOX_AT_RISK: ManagerTask = task("O trabalho sem internet não está garantido", TELL_IT);
-pub const RENEW_CERTIFICATES: ManagerTask = task("Há certificados a renovar", TELL_IT);
-pub const CANNOT_STORE: ManagerTask = task("Um computador não consegue gravar", CALL_IT);
-pub const WRONG_CLOCK: ManagerTask = task("O relógio de um computador está errado", TELL_IT);
-pub const BACKUP_FAILED: ManagerTask = task("Um backup falhou", TELL_IT);
-pub const PLUG_IN_DISK: ManagerTask = task("Conecte o disco de backup", "“Backups” mostra qual está atrasado.")
-    .with_button("Ver como", "/ajuda/equipe/disco-de-backup.html");
-pub const DRILL_FAILED: ManagerTask = task("Um simulado não trouxe os dados de volta", TELL_IT);
-pub const BUCKET_LATE: ManagerTask = task("O backup na nuvem está atrasado", TELL_IT);
-pub const UNPLUG_DISK: ManagerTask =
-    task("Desconecte o disco de backup", "Conectado, ele não protege contra o sequestro dos dados.")
-        .with_button("Ver como", "/ajuda/equipe/disco-de-backup.html");
-pub const RESTORE_IMAGES: ManagerTask =
-    task("Falta trazer as imagens de volta do backup", "Guarde o disco de backup até a TI terminar.");
-pub const MAIL_FAILS: ManagerTask = task("Os avisos por e-mail não estão saindo", TELL_IT);
-pub const MONITOR_UNREACHED: ManagerTask = task("O monitor externo não recebe o sinal da rede", TELL_IT);
-pub const WEB_APP: ManagerTask = task("A página de uma unidade parou", TELL_IT);
-pub const IMPORT_LATE: ManagerTask = task("Uma importação periódica está atrasada ou incompleta", TELL_IT)
-    .with_button("Ver as importações", "/importar");
-pub const KEY_ROTATION: ManagerTask =
-    task("Há uma troca de chaves em andamento", "Confira com a TI se o pedido é dela.")
-        .with_button("Ver a troca", "/privacidade/chaves");
-pub const RECOVERY_KEY: ManagerTask =
-    task("A chave de recuperação não é conferida há mais de um ano", "Confira-a junto com a TI.");
-pub const ERASURE_LIST: ManagerTask =
-    task("Falta conferir a lista de eliminações", "Se houve eliminações, a lista chegou por e-mail.")
-        .with_button("Ver a lista", "/privacidade/lista");
-pub const INVITE_AGAIN: ManagerTask =
-    task("Há pessoas que precisam de um novo convite", "O aplicativo autenticador delas é anterior à troca de chaves.")
-        .with_button("Ver as pessoas", "/pessoas");
-pub const COMPUTER_BACKUP: ManagerTask = task(USE_FINDING_TITLE, TELL_IT).with_button("Ver o computador", "#computers");
-pub const SUSPENDED_BROWSERS: ManagerTask = task("Há navegadores suspensos", "Confirme os que continuam na clínica.")
-    .with_button("Ver os navegadores", "#browsers");
-pub const GATEWAY_FAULT: ManagerTask =
-    task("Há um problema no acesso de contingência, que a equipe usa quando o computador para", TELL_IT);
-pub const LOCK_REFUSED: ManagerTask =
-    task("A rede se recusa a desbloquear um computador trancado", "Libere-o só se ele está na unidade.")
-        .with_button("Ver a tranca", "#locks");
-pub const UNLOCK_CODE: ManagerTask =
-    task("Confira o código de desbloqueio do computador trancado", "Faça isso na própria unidade.")
-        .with_button("Ver a tranca", "#locks");
-pub const UNLOCK_AT_RISK: ManagerTask = task("Um computador trancado pode não se desbloquear sozinho", TELL_IT);
-pub const MISSING_IMAGES: ManagerTask = task("Faltam imagens em um computador, ou elas estão danificadas", TELL_IT);
-pub const PLAIN_FINDING: ManagerTask = task(USE_FINDING_TITLE, TELL_IT);
-pub const DAMAGED_IMAGES: ManagerTask =
-    task("Um computador achou imagens danificadas no último dia, e buscou cópias boas", TELL_IT);
-pub const SILENT_NODE: ManagerTask = task(USE_FINDING_TITLE, "Confira a energia e a internet de lá, e avise a TI.")
-    .with_button("Ver o que fazer", "/ajuda/equipe/computador-parou.html");
-pub const UNREACHABLE_NODE: ManagerTask =
-    task(USE_FINDING_TITLE, "Se a internet daqui funciona, confira a energia e a internet de lá.");
-pub const CANNOT_RUN: ManagerTask = task("O Plantão não consegue iniciar em um computador", CALL_IT);
-pub const NO_MAJORITY: ManagerTask = task(
-    "Este computador perdeu o contato com a maior parte da rede",
-    "Confira a internet desta unidade e ligue para a TI. Onde a página diz PODE TRABALHAR, a equipe continua.",
-);
-pub const NO_RELAY: ManagerTask = task(
-    "Há computadores sem conexão entre si",
-    "Confira a internet desta unidade e ligue para a TI. Onde a página diz PODE TRABALHAR, a equipe continua.",
-);
-pub const NO_UNIT: ManagerTask = task("Nenhuma unidade consegue abrir os dados dos pacientes", CALL_IT);
-pub const FAILOVER_PAUSED: ManagerTask =
-    task("A TI suspendeu a troca automática entre os computadores", "Pergunte se o serviço já terminou.");
-pub const FEW_VOTERS: ManagerTask =
-    task("Se um computador parar, nenhum outro assume", "Peça à TI uma rede de três computadores.");
-pub const CROWDED_SITE: ManagerTask = task("Se um prédio ficar sem energia, a rede não confirma o trabalho", TELL_IT);
-pub const ONE_RELAY: ManagerTask = task("A conexão entre as unidades depende de um só computador", TELL_IT);
-pub const BAD_ADDRESSES: ManagerTask = task("Os computadores podem ter dificuldade para se conectar entre si", TELL_IT);
-pub const BAD_DISK: ManagerTask = task("O disco de um computador é lento, inadequado ou tem defeito", TELL_IT);
-pub const PLAIN_DISK: ManagerTask = task("O disco de um computador não é criptografado por inteiro", TELL_IT);
-pub const OFF_SITE_DISK: ManagerTask =
-    task("O disco do servidor externo mostra códigos e horários, mas não nomes nem prontuários", TELL_IT);
-pub const SHARED_MEDIUM: ManagerTask = task("As cópias podem não estar em discos diferentes", TELL_IT);
-pub const UNSAFE_KEYS: ManagerTask = task("As chaves de um computador não estão bem guardadas", TELL_IT);
-pub const NOT_LOCKED: ManagerTask = task(USE_FINDING_TITLE, "Peça à TI para trancá-lo.");
-pub const LIST_INCOMPLETE: ManagerTask =
-    task("Falta a resposta de um computador, e esta lista pode estar incompleta", "Confira de novo em um minuto.");
-pub const FINISH_UPGRADE: ManagerTask = task("Falta concluir uma atualização do Plantão", TELL_IT);
-pub const FEW_COPIES: ManagerTask = task("Nem tudo tem três cópias conferidas", TELL_IT);
-pub const NO_UNITS: ManagerTask = task("Falta cadastrar as unidades", TELL_IT);
-pub const NO_MAIL: ManagerTask = task(USE_FINDING_TITLE, "Dê à TI os endereços que devem ser avisados.");
-pub const MAIL_HELD: ManagerTask = task("Os avisos por e-mail estão retidos desde a restauração", TELL_IT);
-pub const NO_BACKUP: ManagerTask =
-    task("Falta um backup desconectado da rede", "Peça à TI para preparar um disco de backup.")
-        .with_button("Ver como", "/ajuda/equipe/disco-de-backup.html");
-pub const COPY_LACKS: ManagerTask = task("Faltam imagens em um backup", TELL_IT);
-pub const NO_TRIAL_RESTORE: ManagerTask = task("Um backup ainda não foi restaurado em teste", TELL_IT);
-pub const WORN_DISK: ManagerTask = task("Um disco de backup está falhando", "Peça um disco novo à TI.");
-pub const NO_DRILL: ManagerTask = task("Falta um simulado de recuperação recente e dentro da meta", "Peça um à TI.");
-pub const NO_COMPUTER_BACKUP: ManagerTask =
-    task("Um computador da clínica está sem fazer backup", "Veja qual no fim desta página, e avise a TI.");
-pub const NO_GATEWAY: ManagerTask = task("Se o computador de uma unidade parar, a equipe dela não continua", TELL_IT);
-pub const UNREADY_BROWSER: ManagerTask = task(
-    "Há navegadores que não continuariam se o computador da unidade parasse",
-    "Peça à TI para prepará-los, ou diga quais não fazem falta.",
-)
-.with_button("Ver os navegadores", "#door");
-pub const REVIEW_ACCESS: ManagerTask =
-    task(USE_FINDING_TITLE, "Mantenha ou encerre cada acesso.").with_button("Revisar os acessos", "/pessoas");
-pub const READMIT_STAFF: ManagerTask =
-    task(USE_FINDING_TITLE, "Confirme quem ainda trabalha na clínica.").with_button("Revisar os acessos", "/pessoas");
-pub const EMERGENCY_ACCESS: ManagerTask =
-    task(USE_FINDING_TITLE, "Confira se cada motivo justifica o acesso.").with_button("Ler os motivos", "/pessoas");
-pub const MANAGER_WAITS: ManagerTask =
-    task(USE_FINDING_TITLE, "Se ninguém pediu isso, ligue para a TI e avise o encarregado de dados.");
-pub const PROGRAM_SECRETS: ManagerTask =
-    task(USE_FINDING_TITLE, "Gere um novo segredo para cada um em Pessoas, Programas.");
-pub const ORPHANED_KEY: ManagerTask = task("Um ex-operador pode ter a chave de um programa", TELL_IT);
-pub const ROTATION_STEPS: ManagerTask =
-    task("Faltam passos da troca de chaves", "Guarde a chave de recuperação antiga até a TI terminar.");
-pub const REMOVED_NODE_KEYS: ManagerTask = task(
-    "Um computador que saiu da rede ainda pode abrir os dados",
-    "Se ele foi furtado, a TI precisa trocar as chaves. Se foi destruído, diga isso a ela.",
-);
-pub const NEW_CERTIFICATES: ManagerTask = task("Faltam certificados novos depois da restauração", TELL_IT);
-pub const FORMER_KEYS: ManagerTask = task("A restauração pode ter trazido de volta chaves antigas", TELL_IT);
-pub const CANCELLED_ERASURE: ManagerTask =
-    task(USE_FINDING_TITLE, "Avise o encarregado de dados, que precisa pedi-la de novo.");
-pub const ERASED_ON_COPY: ManagerTask =
-    task("Uma cópia antiga ainda tem dados de pacientes eliminados", "Peça à TI para limpá-la.");

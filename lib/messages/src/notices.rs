@@ -136,11 +136,8 @@ impl ProblemNotice {
     /// An emergency access waits for its review.
     #[must_use]
     pub fn emergency_access() -> Self {
-        Self {
-            title: "há acesso de emergência a revisar".to_owned(),
-            can_work: "Sim.".to_owned(),
-            what_to_do: "Leia o motivo na página Pessoas.".to_owned(),
-        }
+        let title = "há acesso de emergência a revisar".into();
+        Self { title, can_work: "Sim.".into(), what_to_do: "Leia o motivo na página Pessoas.".into() }
     }
 
     /// Provisional work of the unit `name` waits for a person.
@@ -148,10 +145,9 @@ impl ProblemNotice {
     pub fn pending_items(name: &str) -> Self {
         Self {
             title: format!("{name} tem pendências a resolver"),
-            can_work:
-                "Sim. Mas parte do que foi feito sem internet pode não ter entrado, e um paciente pode estar contando com um \
-                       horário que não tem."
-                    .to_owned(),
+            can_work: "Sim. Mas parte do que foi feito sem internet pode não ter entrado, e um paciente pode estar \
+                       contando com um horário que não tem."
+                .to_owned(),
             what_to_do: format!(
                 "Peça à equipe de {name} que abra a página Pendências e resolva cada item. A TI vê a lista em: plantao pending"
             ),
@@ -184,10 +180,9 @@ impl ProblemNotice {
                  conferência mostram um aviso.",
                 left.sentence()
             ),
-            what_to_do:
-                "Peça à TI para repetir essa importação com --dry-run, que mostra o que ficou de fora e por quê \
-                         (PLT-2348)."
-                    .to_owned(),
+            what_to_do: "Peça à TI para repetir essa importação com --dry-run, que mostra o que ficou de fora e por \
+                         quê (PLT-2348)."
+                .to_owned(),
         }
     }
 
@@ -218,10 +213,13 @@ impl ProblemNotice {
     #[must_use]
     pub fn first_mail_body(&self, since: &str) -> String {
         let Self { title, can_work, what_to_do } = self;
-        format!(
-            "O que aconteceu\n{title}, desde {since}.\n\nA clínica pode trabalhar?\n{can_work}\n\nO que fazer\n{what_to_do}\n"
-        )
+        mail_body(&format!("{title}, desde {since}."), can_work, what_to_do)
     }
+}
+
+/// Joins the three parts that most e-mails have.
+fn mail_body(what: &str, can_work: &str, what_to_do: &str) -> String {
+    format!("O que aconteceu\n{what}\n\nA clínica pode trabalhar?\n{can_work}\n\nO que fazer\n{what_to_do}\n")
 }
 
 /// Added to the e-mail about a problem that returns soon after its end.
@@ -281,17 +279,9 @@ pub const BY_OFFICER: &str = "quem é encarregado de dados";
 /// Subject and body of the message about a sensitive change. It names no person.
 #[must_use]
 pub fn sensitive_change_mail((what, consequence): SensitiveText, by: &str, at: &str) -> (String, String) {
-    let body = format!(
-        "O que aconteceu\n\
-         Em {at}, {what} por {by}.\n\
-         {consequence}\n\n\
-         A clínica pode trabalhar?\n\
-         Sim.\n\n\
-         O que fazer\n\
-         Confirme com um gestor que a mudança foi combinada. Se não foi, avise o encarregado de dados: a trilha de \
-         auditoria mostra quem a fez.\n"
-    );
-    (what.to_owned(), body)
+    let advice = "Confirme com um gestor que a mudança foi combinada. Se não foi, avise o encarregado de dados: a \
+                  trilha de auditoria mostra quem a fez.";
+    (what.to_owned(), mail_body(&format!("Em {at}, {what} por {by}.\n{consequence}"), "Sim.", advice))
 }
 
 /// The subject of a message about a key rotation or an erasure, what it means, and what to do.
@@ -450,21 +440,16 @@ pub const ERASURE_LIST_FILE: &str = "eliminacoes.txt";
 /// Subject and body of the message about such a step. It names no person.
 #[must_use]
 pub fn step_mail([what, meaning, advice]: StepText, at: &str) -> (String, String) {
-    let body = format!(
-        "O que aconteceu\nAviso de {at}: {what}.\n{meaning}\n\nA clínica pode trabalhar?\nSim.\n\nO que fazer\n{advice}\n"
-    );
-    (what.to_owned(), body)
+    (what.to_owned(), mail_body(&format!("Aviso de {at}: {what}.\n{meaning}"), "Sim.", advice))
 }
 
 /// Subject and body of the last message of an incident.
 #[must_use]
 pub fn incident_ended_mail(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
-    let body = format!(
-        "O que aconteceu\nO problema “{title}” terminou. A rede constatou isso em {at}, {} depois do início dele.\n\n\
-         A clínica pode trabalhar?\nSim, se não houver outro aviso em aberto.\n\n\
-         O que fazer\nSe algo foi anotado em papel, passe para o sistema.\n",
-        format_duration(lasted_ms)
-    );
+    let lasted = format_duration(lasted_ms);
+    let what = format!("O problema “{title}” terminou. A rede constatou isso em {at}, {lasted} depois do início dele.");
+    let advice = "Se algo foi anotado em papel, passe para o sistema.";
+    let body = mail_body(&what, "Sim, se não houver outro aviso em aberto.", advice);
     (format!("Resolvido: {title}"), body)
 }
 
@@ -495,11 +480,8 @@ pub fn todo_reminder<'a>(items: impl Iterator<Item = ((String, String), &'a str)
 /// As [`incident_ended_mail`], for a node that an operator has removed.
 #[must_use]
 pub fn node_removed_mail(title: &str) -> (String, String) {
-    let body = format!(
-        "O que aconteceu\nA TI retirou da rede o computador do aviso “{title}”. Isso encerra o aviso.\n\n\
-         A clínica pode trabalhar?\nSim, onde a página diz PODE TRABALHAR.\n\n\
-         O que fazer\nVeja o que falta na página Proteção.\n"
-    );
+    let what = format!("A TI retirou da rede o computador do aviso “{title}”. Isso encerra o aviso.");
+    let body = mail_body(&what, "Sim, onde a página diz PODE TRABALHAR.", "Veja o que falta na página Proteção.");
     (format!("Computador retirado da rede: {title}"), body)
 }
 

@@ -136,14 +136,11 @@ pub struct AccountSecurityFacts {
 
 impl AccountSecurityFacts {
     fn report_lines(self) -> [ReportLine; 3] {
-        let waiting = |topic, count, advice| {
-            report_line(
-                topic,
-                if count == 0 { "Em dia".into() } else { format!("{count} a revisar") },
-                "",
-                (count > 0).then_some(advice),
-            )
+        let waiting = |topic, count, advice| match count {
+            0 => report_line(topic, "Em dia", "", None),
+            _ => report_line(topic, format!("{count} a revisar"), "", Some(advice)),
         };
+        let reviews = "Mantenha ou encerre cada acesso na página Pessoas.";
         [
             report_line(
                 "Entradas recusadas",
@@ -152,11 +149,7 @@ impl AccountSecurityFacts {
                 (self.locked > 0).then_some("Veja em Pessoas quem está bloqueado e pergunte se foi a própria pessoa."),
             ),
             waiting("Acessos de emergência", self.emergencies, "Leia os motivos na página Pessoas."),
-            waiting(
-                "Acessos a manter ou encerrar",
-                self.reviews_due,
-                "Mantenha ou encerre cada acesso na página Pessoas.",
-            ),
+            waiting("Acessos a manter ou encerrar", self.reviews_due, reviews),
         ]
     }
 }
@@ -181,69 +174,36 @@ fn report_line(
     ReportLine { topic, answer: answer.into(), detail: detail.into(), advice, items: Vec::new() }
 }
 
+fn goal_line(topic: &'static str, measured: Option<(i64, i64)>, advice: &'static str) -> ReportLine {
+    let Some((took, goal)) = measured else {
+        return report_line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto."));
+    };
+    let detail = format!("Meta: {}.", format_duration(goal));
+    report_line(topic, format_duration(took), detail, (took > goal).then_some(advice))
+}
+
 /// The list of `plantao todo` in the monthly report. `open` counts the items that are not accepted.
 #[must_use]
 pub fn todo_line(open: usize, items: Vec<String>) -> ReportLine {
     let answer = if open == 0 { "Nada".to_owned() } else { count_with_noun(open as u64, "item", "itens") };
-    ReportLine {
-        items,
-        ..report_line("O que falta fazer", answer, "", (open > 0).then_some("A TI vê como resolver em: plantao todo"))
-    }
+    let advice = (open > 0).then_some("A TI vê como resolver em: plantao todo");
+    ReportLine { items, ..report_line("O que falta fazer", answer, "", advice) }
 }
 
 impl ProtectionFacts {
     #[must_use]
     pub fn report_lines(&self) -> Vec<ReportLine> {
         let CertificateFacts { in_use, leased, ending } = self.certificates;
-        let goal = |topic, measured: Option<(i64, i64)>, advice| match measured {
-            Some((took, goal)) => report_line(
-                topic,
-                format_duration(took),
-                format!("Meta: {}.", format_duration(goal)),
-                (took > goal).then_some(advice),
-            ),
-            None => report_line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto.")),
-        };
         let restored = self.drill.filter(|drill| drill.has_restored);
+        let rpo_ms = restored.map(|drill| drill.rpo_ms);
+        let rto_ms = restored.map(|drill| drill.rto_ms);
         let lines = [
             self.copies_line(),
-            match self.archived_ms {
-                Some(reach) => report_line(
-                    "Voltar no tempo",
-                    format!("Até {} atrás", format_duration(reach)),
-                    "Qualquer segundo pode ser restaurado.",
-                    None,
-                ),
-                None => report_line(
-                    "Voltar no tempo",
-                    "Backup parado",
-                    "",
-                    Some("Peça à TI para ver a causa: plantao backup status"),
-                ),
-            },
+            self.archive_line(),
             self.offline_backup_line(),
-            report_line(
-                "Último simulado",
-                self.drill.map_or("Nenhum", |drill| if drill.has_restored { "Os dados voltaram" } else { "Falhou" }),
-                self.drill
-                    .map(|drill| {
-                        format!("Há {}. {}", format_duration(drill.ms_ago), source_of_drill(drill.is_of_backup))
-                    })
-                    .unwrap_or_default(),
-                restored
-                    .is_none_or(|drill| !drill.is_recent_success())
-                    .then_some("Peça à TI um simulado: plantao drill run deletion"),
-            ),
-            goal(
-                "Perda no simulado (RPO)",
-                restored.map(|drill| drill.rpo_ms),
-                "Atualize o backup com mais frequência.",
-            ),
-            goal(
-                "Tempo para restaurar (RTO)",
-                restored.map(|drill| drill.rto_ms),
-                "Use um disco ou computador mais rápido.",
-            ),
+            self.drill_line(),
+            goal_line("Perda no simulado (RPO)", rpo_ms, "Atualize o backup com mais frequência."),
+            goal_line("Tempo para restaurar (RTO)", rto_ms, "Use um disco ou computador mais rápido."),
             self.downtime_line(),
             report_line(
                 "Certificados",
@@ -254,6 +214,24 @@ impl ProtectionFacts {
         ];
         let lines = lines.into_iter().chain(self.computers_line()).chain(self.imports_line());
         lines.chain(self.people.into_iter().flat_map(AccountSecurityFacts::report_lines)).collect()
+    }
+
+    fn archive_line(&self) -> ReportLine {
+        let topic = "Voltar no tempo";
+        match self.archived_ms.map(format_duration) {
+            Some(reach) => {
+                report_line(topic, format!("Até {reach} atrás"), "Qualquer segundo pode ser restaurado.", None)
+            }
+            None => report_line(topic, "Backup parado", "", Some("Peça à TI para ver a causa: plantao backup status")),
+        }
+    }
+
+    fn drill_line(&self) -> ReportLine {
+        let (topic, advice) = ("Último simulado", "Peça à TI um simulado: plantao drill run deletion");
+        let Some(drill) = self.drill else { return report_line(topic, "Nenhum", "", Some(advice)) };
+        let answer = if drill.has_restored { "Os dados voltaram" } else { "Falhou" };
+        let detail = format!("Há {}. {}", format_duration(drill.ms_ago), source_of_drill(drill.is_of_backup));
+        report_line(topic, answer, detail, (!drill.is_recent_success()).then_some(advice))
     }
 
     fn downtime_line(&self) -> ReportLine {
@@ -282,12 +260,9 @@ impl ProtectionFacts {
         } else {
             let (named, others) = faulty.split_at(faulty.len().min(COMPUTERS_NAMED_MAX));
             let more = if others.is_empty() { String::new() } else { format!(" e mais {}", others.len()) };
-            report_line(
-                topic,
-                count_with_noun(faulty.len() as u64, "pede atenção", "pedem atenção"),
-                format!("De {all}: {}{more}.", named.join(", ")),
-                Some("Peça à TI para ver a causa: plantao computer list"),
-            )
+            let answer = count_with_noun(faulty.len() as u64, "pede atenção", "pedem atenção");
+            let detail = format!("De {all}: {}{more}.", named.join(", "));
+            report_line(topic, answer, detail, Some("Peça à TI para ver a causa: plantao computer list"))
         };
         Some(ReportLine { items: self.computers.iter().map(ComputerFacts::sentence).collect(), ..summary })
     }
@@ -299,12 +274,10 @@ impl ProtectionFacts {
         let is_late = self.sources.iter().any(|source| source.is_late);
         let advice = "Os dados já guardados não são afetados; falta só o que mudou no outro sistema. Peça à TI para ver a \
                       causa: plantao import list";
+        let repeat = "Peça à TI para repetir a importação com --dry-run, que mostra o que ficou de fora.";
         let (answer, advice) = match self.left_out.is_empty() {
             _ if is_late => ("Atrasada", Some(advice)),
-            false => (
-                "Incompleta",
-                Some("Peça à TI para repetir a importação com --dry-run, que mostra o que ficou de fora."),
-            ),
+            false => ("Incompleta", Some(repeat)),
             true => ("Em dia", None),
         };
         let sentences = Vec::from_iter(ages.chain(self.left_out.iter().map(IncompleteImport::sentence)));
@@ -312,12 +285,8 @@ impl ProtectionFacts {
     }
 
     fn offline_backup_line(&self) -> ReportLine {
-        let plugged = if self.has_plugged_disk {
-            " Um disco que continua conectado não protege contra \
-         ransomware."
-        } else {
-            ""
-        };
+        let plugged =
+            if self.has_plugged_disk { " Um disco que continua conectado não protege contra ransomware." } else { "" };
         let folder = if self.has_folder { " Uma pasta em um computador não protege contra ransomware." } else { "" };
         let advice = match self.backed_up_ms_ago {
             Some(_) if !self.is_offline_overdue && self.trial_restore_ms_ago.is_some() => None,
@@ -332,12 +301,10 @@ impl ProtectionFacts {
             let (loss, tried) = (format_duration(attached), format_duration(tried));
             format!(" Restaurado em teste há {tried}. Perder todos os computadores hoje custaria {loss} de trabalho.")
         });
-        report_line(
-            "Backup fora da rede",
-            self.backed_up_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", format_duration(ago))),
-            format!("Disco ou bucket, contra ransomware.{}{plugged}{folder}", tried.unwrap_or_default()),
-            advice,
-        )
+        let age = self.backed_up_ms_ago.map(format_duration);
+        let answer = age.map_or("Nenhum".into(), |age| format!("Atualizado há {age}"));
+        let detail = format!("Disco ou bucket, contra ransomware.{}{plugged}{folder}", tried.unwrap_or_default());
+        report_line("Backup fora da rede", answer, detail, advice)
     }
 
     fn copies_line(&self) -> ReportLine {
@@ -345,10 +312,9 @@ impl ProtectionFacts {
         let Some(CopyFacts { holds, is_simulated, nodes }) = &self.copies else {
             return report_line(topic, UNKNOWN_ANSWER, "", Some(advice));
         };
-        let names: Vec<String> = nodes
-            .iter()
-            .map(|(name, answers)| if *answers { name.clone() } else { format!("{name} (não responde)") })
-            .collect();
+        let name =
+            |(name, answers): &(String, bool)| format!("{name}{}", if *answers { "" } else { " (não responde)" });
+        let names = Vec::from_iter(nodes.iter().map(name));
         let answer = match (holds, is_simulated) {
             (false, _) => "Não cumprida",
             (true, true) => "Cumprida, em teste",

@@ -16,13 +16,14 @@
 //! admin_key = "pki/operador.key"
 //! ```
 
+use crate::system::files;
+use http::uri::Authority;
 use plantao_text::{Phrase, text};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::env;
-use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 /// The size limit of the contexts file, which fits a few thousand contexts.
@@ -46,7 +47,6 @@ pub enum Error {
         /// The path of the contexts file.
         path: PathBuf,
         /// The error from the operating system.
-        #[source]
         source: io::Error,
     },
     /// The contexts file could not be written. The old file is intact.
@@ -55,7 +55,6 @@ pub enum Error {
         /// The path of the contexts file.
         path: PathBuf,
         /// The error from the operating system.
-        #[source]
         source: io::Error,
     },
     /// The contexts file is larger than 1 MiB.
@@ -70,7 +69,6 @@ pub enum Error {
         /// The path of the contexts file.
         path: PathBuf,
         /// The parser's error, with its position in the file.
-        #[source]
         source: Box<toml::de::Error>,
     },
     /// The contexts could not be encoded as TOML.
@@ -148,8 +146,7 @@ pub struct Context {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admin_key: Option<PathBuf>,
     /// The directory where the CA drive is mounted, which is the default of `--dir`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(rename = "authority")]
+    #[serde(default, skip_serializing_if = "Option::is_none", rename = "authority")]
     pub ca_directory: Option<PathBuf>,
     /// If true, the CLI replaces both lists of endpoints with the [`NodePorts`] of the cluster's members.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -306,11 +303,9 @@ fn is_slug(text: &str) -> bool {
 }
 
 fn is_host_and_port(text: &str) -> bool {
-    text.len() <= 260
-        && !text.contains('@')
-        && text.parse::<http::uri::Authority>().is_ok_and(|ca_directory| {
-            ca_directory.port_u16().is_some_and(|port| port != 0) && !ca_directory.host().is_empty()
-        })
+    let is_complete =
+        |address: Authority| address.port_u16().is_some_and(|port| port != 0) && !address.host().is_empty();
+    text.len() <= 260 && !text.contains('@') && text.parse().is_ok_and(is_complete)
 }
 
 /// All contexts of one file.
@@ -391,20 +386,10 @@ fn default_path_from(variable: impl Fn(&str) -> Option<PathBuf>) -> Option<PathB
 }
 
 fn write_durably(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let directory = match path.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => parent,
-        _ => Path::new("."),
-    };
-    DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
-    let mut temporary = path.as_os_str().to_owned();
-    temporary.push(format!(".{}.tmp", std::process::id()));
-    let temporary = PathBuf::from(temporary);
-    // A killed process may have left a temporary file, whose permissions cannot be trusted.
-    match fs::remove_file(&temporary) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
+    let directory = files::parent_directory(path);
+    files::create_directory(directory)?;
+    let temporary = files::with_suffix(path, &format!(".{}.tmp", std::process::id()));
+    let mut file = files::create_temporary(&temporary, files::FileReadPermission::Owner)?;
     let written = file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| fs::rename(&temporary, path));
     if let Err(error) = written {
         // Report the first error, not a failure of the cleanup.

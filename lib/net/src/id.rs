@@ -12,7 +12,8 @@ use uuid::Uuid;
 use uuid::fmt::Hyphenated;
 
 /// An identifier of 16 bytes. The field that holds it determines what kind of object it names.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, derive_more::Display)]
+#[display("{}", Uuid::from_bytes(*_0))]
 pub struct Id([u8; 16]);
 
 /// Why a text or a byte string is not a valid id.
@@ -83,12 +84,6 @@ impl FromStr for Id {
     }
 }
 
-impl fmt::Display for Id {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Uuid::from_bytes(self.0).fmt(f)
-    }
-}
-
 impl fmt::Debug for Id {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)
@@ -101,8 +96,9 @@ impl serde::Serialize for Id {
     }
 }
 
-/// Kinds of things that a label can name.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// Kinds of things that a label can name. The lowercase name of a variant is hashed into ids, so it must never change.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, strum::AsRefStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum LabelKind {
     /// A unit, such as `centro`.
     Unit,
@@ -124,34 +120,19 @@ pub enum LabelKind {
     Upload,
 }
 
-impl LabelKind {
-    /// Returns the word that is hashed into ids. These words must never change.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Unit => "unit",
-            Self::Practitioner => "practitioner",
-            Self::Room => "room",
-            Self::Patient => "patient",
-            Self::Appointment => "appointment",
-            Self::Record => "record",
-            Self::Consent => "consent",
-            Self::Image => "image",
-            Self::Upload => "upload",
-        }
-    }
-}
-
 /// Derives an id from a source's label `text`: the first 16 bytes of `BLAKE3("plantao label" 0x00 kind 0x00 text)`. The zero
 /// bytes keep kind and text apart.
 pub fn id_for_label(kind: LabelKind, text: &str) -> Id {
+    Id(digest_prefix(&["plantao label\0", kind.as_ref(), "\0", text]))
+}
+
+/// Returns the first 16 bytes of the BLAKE3 of `parts`, joined.
+pub(crate) fn digest_prefix(parts: &[&str]) -> [u8; 16] {
     let mut hasher = blake3::Hasher::new();
-    hasher.update(b"plantao label\0");
-    hasher.update(kind.as_str().as_bytes());
-    hasher.update(b"\0");
-    hasher.update(text.as_bytes());
-    let mut bytes = [0; 16];
-    hasher.finalize_xof().fill(&mut bytes);
-    Id(bytes)
+    for part in parts {
+        hasher.update(part.as_bytes());
+    }
+    *hasher.finalize().as_bytes().first_chunk().expect("a digest has 32 bytes")
 }
 
 /// Parses `text` as a UUID, or else derives an id from it as a label.
@@ -210,5 +191,9 @@ mod tests {
         assert_eq!(id, uuid_or_label_id(LabelKind::Practitioner, "centro-prof-1"));
         assert_eq!(id.to_string(), "a5e7611e-03a7-39b2-ca8c-e2596e48fada");
         assert_ne!(id, id_for_label(LabelKind::Room, "centro-prof-1"));
+        use LabelKind::{Appointment, Consent, Image, Patient, Practitioner, Record, Room, Unit, Upload};
+        let kinds = [Unit, Practitioner, Room, Patient, Appointment, Record, Consent, Image, Upload];
+        let words = kinds.each_ref().map(AsRef::<str>::as_ref).join(" ");
+        assert_eq!(words, "unit practitioner room patient appointment record consent image upload");
     }
 }

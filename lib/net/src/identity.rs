@@ -10,6 +10,7 @@
 //! decide what an identity may *do*: the node's transport controls the planes, and `rules::engine::access` has the rights of
 //! each kind.
 
+use derive_more::Display;
 use plantao_text::{Phrase, text};
 use std::fmt;
 use std::str::FromStr;
@@ -69,7 +70,7 @@ pub enum ParseSlugError {
 }
 
 /// `[a-z0-9-]`, 1 to 64 characters: safe in a URI, a file name and a log.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Display)]
 pub struct Slug(String);
 
 impl Slug {
@@ -96,12 +97,6 @@ impl FromStr for Slug {
     }
 }
 
-impl fmt::Display for Slug {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
 impl fmt::Debug for Slug {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
@@ -109,7 +104,9 @@ impl fmt::Debug for Slug {
 }
 
 /// The role of a person or a program, which determines its rights.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Display, strum::IntoStaticStr)]
+#[display(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase", const_into_str)]
 pub enum ClientRole {
     /// Reception staff, who book appointments and register patients.
     Reception,
@@ -147,17 +144,7 @@ impl ClientRole {
 
     /// Returns the role's name as it appears in the URI.
     pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Reception => "reception",
-            Self::Clinician => "clinician",
-            Self::Finance => "finance",
-            Self::Manager => "manager",
-            Self::Operator => "operator",
-            Self::Auditor => "auditor",
-            Self::Dpo => "dpo",
-            Self::Integration => "integration",
-            Self::Web => "web",
-        }
+        self.into_str()
     }
 }
 
@@ -166,12 +153,6 @@ impl FromStr for ClientRole {
 
     fn from_str(text: &str) -> Result<Self, ParseIdentityError> {
         Self::ALL.into_iter().find(|kind| kind.as_str() == text).ok_or(ParseIdentityError::Kind)
-    }
-}
-
-impl fmt::Display for ClientRole {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
     }
 }
 
@@ -203,9 +184,10 @@ impl FromStr for IdentityScope {
 }
 
 /// The holder of a certificate: a node, a person or a program.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Display)]
 pub enum Identity {
     /// A node with its Raft number.
+    #[display("{SCHEME}{cluster}/node/{id}")]
     Node {
         /// Short name of the cluster.
         cluster: Slug,
@@ -213,6 +195,7 @@ pub enum Identity {
         id: u64,
     },
     /// A node that is not a member yet.
+    #[display("{SCHEME}{cluster}/node/new/{name}")]
     NewNode {
         /// Short name of the cluster.
         cluster: Slug,
@@ -220,6 +203,7 @@ pub enum Identity {
         name: Slug,
     },
     /// A person or a program.
+    #[display("{SCHEME}{cluster}/unit/{}/{kind}/{name}", unit.as_str())]
     Unit {
         /// Short name of the cluster.
         cluster: Slug,
@@ -242,10 +226,7 @@ impl Identity {
 
     /// Returns the Raft id if the identity is a member node.
     pub fn node_id(&self) -> Option<u64> {
-        match self {
-            Self::Node { id, .. } => Some(*id),
-            Self::NewNode { .. } | Self::Unit { .. } => None,
-        }
+        if let Self::Node { id, .. } = self { Some(*id) } else { None }
     }
 
     /// Whether the identity is a node, with or without a Raft id.
@@ -255,20 +236,12 @@ impl Identity {
 
     /// The role, for people and programs.
     pub fn role(&self) -> Option<ClientRole> {
-        match self {
-            Self::Unit { kind, .. } => Some(*kind),
-            Self::Node { .. } | Self::NewNode { .. } => None,
-        }
+        if let Self::Unit { kind, .. } = self { Some(*kind) } else { None }
     }
 
     /// Returns the actor's id in the log and in the audit trail: the first 16 bytes of `BLAKE3("plantao actor" | uri)`.
     pub fn actor_id(&self) -> [u8; 16] {
-        let mut hasher = blake3::Hasher::new();
-        hasher.update(b"plantao actor");
-        hasher.update(self.to_string().as_bytes());
-        let mut id = [0; 16];
-        hasher.finalize_xof().fill(&mut id);
-        id
+        crate::id::digest_prefix(&["plantao actor", &self.to_string()])
     }
 }
 
@@ -283,17 +256,14 @@ impl FromStr for Identity {
         let parts: Vec<&str> = rest.split('/').collect();
         let (first, path) = parts.split_first().ok_or(ParseIdentityError::Shape)?;
         let cluster: Slug = first.parse().map_err(ParseIdentityError::Cluster)?;
+        let parse_name = |name: &str| name.parse().map_err(ParseIdentityError::Name);
         match path {
-            ["node", "new", name] => {
-                Ok(Self::NewNode { cluster, name: name.parse().map_err(ParseIdentityError::Name)? })
-            }
+            ["node", "new", name] => Ok(Self::NewNode { cluster, name: parse_name(name)? }),
             ["node", number] => Ok(Self::Node { cluster, id: node_number(number)? }),
-            ["unit", unit, kind, name] => Ok(Self::Unit {
-                cluster,
-                unit: unit.parse().map_err(ParseIdentityError::Unit)?,
-                kind: kind.parse()?,
-                name: name.parse().map_err(ParseIdentityError::Name)?,
-            }),
+            ["unit", unit, kind, name] => {
+                let unit = unit.parse().map_err(ParseIdentityError::Unit)?;
+                Ok(Self::Unit { cluster, unit, kind: kind.parse()?, name: parse_name(name)? })
+            }
             _ => Err(ParseIdentityError::Shape),
         }
     }
@@ -301,24 +271,7 @@ impl FromStr for Identity {
 
 /// `u64::from_str` also takes `+1` and `01`, which would give one node several spellings.
 fn node_number(text: &str) -> Result<u64, ParseIdentityError> {
-    match text.as_bytes() {
-        [b'1'..=b'9', rest @ ..] if rest.iter().all(u8::is_ascii_digit) => {
-            text.parse().map_err(|_| ParseIdentityError::NodeNumber)
-        }
-        _ => Err(ParseIdentityError::NodeNumber),
-    }
-}
-
-impl fmt::Display for Identity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Node { cluster, id } => write!(f, "{SCHEME}{cluster}/node/{id}"),
-            Self::NewNode { cluster, name } => write!(f, "{SCHEME}{cluster}/node/new/{name}"),
-            Self::Unit { cluster, unit, kind, name } => {
-                write!(f, "{SCHEME}{cluster}/unit/{}/{kind}/{name}", unit.as_str())
-            }
-        }
-    }
+    text.parse().ok().filter(|_| !text.starts_with(['+', '0'])).ok_or(ParseIdentityError::NodeNumber)
 }
 
 impl fmt::Debug for Identity {

@@ -2,20 +2,12 @@
 //! makes the final decision about an image's type.
 
 use plantao_formats::signatures::detect_image_type;
-use plantao_proto::public::v1::MediaType;
+use plantao_proto::public::v1::MediaType::{self, Bmp, Dicom, Document, Heic, Jpeg, Png, Tiff, Unspecified, Webp};
 
 pub use plantao_formats::signatures::HEAD_BYTES;
 
 /// The image types that a cluster accepts.
-const MEDIA_TYPES: [MediaType; 7] = [
-    MediaType::Jpeg,
-    MediaType::Png,
-    MediaType::Dicom,
-    MediaType::Webp,
-    MediaType::Heic,
-    MediaType::Tiff,
-    MediaType::Bmp,
-];
+const MEDIA_TYPES: [MediaType; 7] = [Jpeg, Png, Dicom, Webp, Heic, Tiff, Bmp];
 
 /// Detects the type from the first [`HEAD_BYTES`] of a file. Returns `None` if the file is not a supported image.
 pub fn detect(head: &[u8]) -> Option<MediaType> {
@@ -25,15 +17,15 @@ pub fn detect(head: &[u8]) -> Option<MediaType> {
 /// Returns the MIME type, such as `image/jpeg`, or an empty string if the type is unspecified.
 pub const fn mime_type(media_type: MediaType) -> &'static str {
     match media_type {
-        MediaType::Jpeg => "image/jpeg",
-        MediaType::Png => "image/png",
-        MediaType::Dicom => "application/dicom",
-        MediaType::Webp => "image/webp",
-        MediaType::Heic => "image/heic",
-        MediaType::Tiff => "image/tiff",
-        MediaType::Bmp => "image/bmp",
-        MediaType::Document => "application/octet-stream",
-        MediaType::Unspecified => "",
+        Jpeg => "image/jpeg",
+        Png => "image/png",
+        Dicom => "application/dicom",
+        Webp => "image/webp",
+        Heic => "image/heic",
+        Tiff => "image/tiff",
+        Bmp => "image/bmp",
+        Document => "application/octet-stream",
+        Unspecified => "",
     }
 }
 
@@ -45,14 +37,14 @@ pub fn from_mime_type(text: &str) -> Option<MediaType> {
 /// Returns the type's file extension, without the dot.
 pub const fn extension(media_type: MediaType) -> &'static str {
     match media_type {
-        MediaType::Jpeg => "jpg",
-        MediaType::Png => "png",
-        MediaType::Dicom => "dcm",
-        MediaType::Webp => "webp",
-        MediaType::Heic => "heic",
-        MediaType::Tiff => "tif",
-        MediaType::Bmp => "bmp",
-        MediaType::Document | MediaType::Unspecified => "bin",
+        Jpeg => "jpg",
+        Png => "png",
+        Dicom => "dcm",
+        Webp => "webp",
+        Heic => "heic",
+        Tiff => "tif",
+        Bmp => "bmp",
+        Document | Unspecified => "bin",
     }
 }
 

@@ -5,8 +5,7 @@ pub mod spreadsheets;
 pub mod theft;
 
 use bytes::Bytes;
-use plantao_client::services::LINEARIZABLE;
-use plantao_client::services::PAGES_MAX;
+use plantao_client::services::{LINEARIZABLE, PAGES_MAX};
 use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1;
 use plantao_text::Phrase;

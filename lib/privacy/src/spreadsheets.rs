@@ -52,10 +52,8 @@ pub fn affected_patients_csv(patients: &[v1::AffectedPatient]) -> String {
         [&patient.name, &readable::format_date(&patient.birth_date), &phones, &patient.email, &id, &patient.civil_name]
             .map(String::clone)
     };
-    csv_table(
-        ["Nome", "Nascimento", "Telefones", "E-mail", "Id", "Nome civil, se for outro"],
-        patients.iter().map(csv_row),
-    )
+    let titles = ["Nome", "Nascimento", "Telefones", "E-mail", "Id", "Nome civil, se for outro"];
+    csv_table(titles, patients.iter().map(csv_row))
 }
 
 /// Sorts by name, ignoring case and accents. Namesakes are sorted by id.
@@ -65,9 +63,7 @@ pub fn sort_by_name(patients: &mut [v1::AffectedPatient]) {
 
 fn csv_table<const N: usize>(titles: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
     let rows = std::iter::once(titles.map(str::to_owned)).chain(rows);
-    rows.fold("\u{feff}".to_owned(), |table, csv_row| {
-        table + &write_row(&csv_row, b';', QuoteStyle::NonNumeric) + "\r\n"
-    })
+    rows.fold("\u{feff}".to_owned(), |table, row| table + &write_row(&row, b';', QuoteStyle::NonNumeric) + "\r\n")
 }
 
 /// A short name with a digit may look like a date (`mar-1`) or a number (`1e5`). A word in front keeps it text.

@@ -56,14 +56,8 @@ pub fn lock_state_texts(lang: Lang, state: LockState) -> (String, String) {
 /// Returns the names of the unlock servers that do not respond, separated by commas.
 #[must_use]
 pub fn unresponsive_unlock_servers(server: &v1::ComputerLock) -> String {
-    Vec::from_iter(
-        server
-            .keepers
-            .iter()
-            .filter(|unlock_server| !unlock_server.answers)
-            .map(|unlock_server| unlock_server.name.as_str()),
-    )
-    .join(", ")
+    let silent = server.keepers.iter().filter(|unlock_server| !unlock_server.answers);
+    Vec::from_iter(silent.map(|unlock_server| unlock_server.name.as_str())).join(", ")
 }
 
 /// Returns one finding for each of [`fetch_lost_server_locks`], and one for the gateway. `time` formats a timestamp.
@@ -100,10 +94,8 @@ fn stolen_server_finding(
     time: &dyn Fn(i64) -> String,
 ) -> TheftFinding {
     if matches!(server.state(), LockState::NotLocked | LockState::Unspecified) {
-        return TheftFinding {
-            remarks: vec![say!(lang, "lock-not-locked-means")],
-            ..doubtful_finding(say!(lang, "lock-had-no-lock", name))
-        };
+        let remarks = vec![say!(lang, "lock-not-locked-means")];
+        return TheftFinding { remarks, ..doubtful_finding(say!(lang, "lock-had-no-lock", name)) };
     }
     let (answer, is_locked) = match server.verdict() {
         LockVerdict::Opened => (say!(lang, "lock-opened", name), false),
@@ -113,14 +105,10 @@ fn stolen_server_finding(
     };
     // The stated time may be that of the discovery, so an unlock shortly before it may have been the thief's too.
     let recent = Vec::from_iter(server.events.iter().rev().filter(|event| event.at_ms >= theft.visits_since_ms));
-    let event = |event: &&v1::LockEvent| match event.kind() {
-        LockEventKind::OpenedByKeeper => {
-            Some(say!(lang, "lock-by-keeper", at = time(event.at_ms), address = event.address))
-        }
-        LockEventKind::OpenedByCard => {
-            Some(say!(lang, "lock-by-card", at = time(event.at_ms), address = event.address))
-        }
-        LockEventKind::Refused => Some(say!(lang, "lock-refused", at = time(event.at_ms), address = event.address)),
+    let event = |event @ v1::LockEvent { at_ms, address, .. }: &v1::LockEvent| match event.kind() {
+        LockEventKind::OpenedByKeeper => Some(say!(lang, "lock-by-keeper", at = time(*at_ms), address)),
+        LockEventKind::OpenedByCard => Some(say!(lang, "lock-by-card", at = time(*at_ms), address)),
+        LockEventKind::Refused => Some(say!(lang, "lock-refused", at = time(*at_ms), address)),
         LockEventKind::Unspecified => None,
     };
     let silent = unresponsive_unlock_servers(server);
@@ -141,7 +129,7 @@ fn stolen_server_finding(
     TheftFinding {
         is_reassuring: is_locked && is_blocked && stayed_off && server.state() == LockState::Locked,
         answer,
-        events: recent.iter().filter_map(event).collect(),
+        events: recent.into_iter().filter_map(event).collect(),
         remarks: remarks.into_iter().flatten().collect(),
     }
 }
@@ -151,16 +139,8 @@ fn gateway_finding(lang: Lang, theft: &v1::Theft, time: &dyn Fn(i64) -> String) 
     let since = time(theft.visits_since_ms);
     let visit = |one: &v1::DoorVisit| {
         let person = if one.actor_id.is_empty() { say!(lang, "lock-nobody") } else { one.person.clone() };
-        say!(
-            lang,
-            "lock-visit",
-            person,
-            code = one.browser_code,
-            kind = one.browser_kind,
-            node = one.node_name,
-            first = time(one.first_ms),
-            last = time(one.last_ms)
-        )
+        let v1::DoorVisit { browser_code: code, browser_kind: kind, node_name: node, .. } = one;
+        say!(lang, "lock-visit", person, code, kind, node, first = time(one.first_ms), last = time(one.last_ms))
     };
     let remarks = [
         theft.visits_incomplete.then(|| say!(lang, "lock-visits-incomplete")),

@@ -20,9 +20,7 @@ pub fn long_help_template(root: &Command, groups: &[CommandGroup], lang: Lang) -
     let mut text = format!("{{about-with-newline}}\n{usage}: {{usage}}\n\n{commands}:\n");
     for (heading, names) in groups {
         text += &format!("── {} ──\n", lang.localize(*heading));
-        for command in names.split(' ').filter_map(|name| root.find_subcommand(name)) {
-            text += &command_row(command);
-        }
+        text.extend(names.split(' ').filter_map(|name| root.find_subcommand(name)).map(command_row));
     }
     format!("{text}\n{global}:\n{{options}}{}", footer(root))
 }
@@ -32,11 +30,8 @@ pub fn short_help_page(root: &Command, (heading, names): CommandGroup, lang: Lan
     let about = root.get_about().map(ToString::to_string).unwrap_or_default();
     let commands = names.split(' ').filter_map(|name| root.find_subcommand(name));
     let entries = String::from_iter(commands.map(command_row));
-    format!(
-        "{about}\n\n{}:\n{entries}\n{}\n",
-        lang.localize(heading),
-        say!(lang, "help-more").replace("plantao", root.get_name())
-    )
+    let more = say!(lang, "help-more").replace("plantao", root.get_name());
+    format!("{about}\n\n{}:\n{entries}\n{more}\n", lang.localize(heading))
 }
 
 fn command_row(command: &Command) -> String {

@@ -44,12 +44,10 @@ fn language_from_flag(arguments: &[OsString]) -> Option<Lang> {
 pub fn wants_json(arguments: &[OsString]) -> bool {
     let mut texts = arguments.iter().filter_map(|argument| argument.to_str());
     while let Some(text) = texts.next() {
+        let attached = text.strip_prefix("--output=").or_else(|| text.strip_prefix("-o"));
         let value = match text {
             "-o" | "--output" => texts.next(),
-            _ => text
-                .strip_prefix("--output=")
-                .or_else(|| text.strip_prefix("-o"))
-                .map(|value| value.trim_start_matches('=')),
+            _ => attached.map(|value| value.trim_start_matches('=')),
         };
         if let Some(value) = value {
             return matches!(value, "json" | "jsonl");

@@ -24,44 +24,31 @@ pub type HelpFooter<'a> = &'a dyn Fn(&str, &Command) -> Option<String>;
 ///
 /// The parser's own command `help` cannot be translated, so it is removed: see [`as_help_flag`].
 pub fn localize(command: Command, lang: Lang, footer_of: HelpFooter<'_>) -> Command {
-    let is_version_everywhere = command.is_propagate_version_set();
-    let version = Arg::new("print_version")
-        .short('V')
-        .long("version")
-        .action(ArgAction::Version)
-        .global(is_version_everywhere)
-        .help(lang.localize(Phrase("help-print-version")))
-        .help_heading(lang.localize(Phrase("help-page-options")));
-    localize_tree(command, lang, footer_of, &mut Vec::new())
-        .disable_help_subcommand(true)
-        .disable_version_flag(true)
-        .arg(version)
+    let version = flag("print_version", ArgAction::Version, Phrase("help-print-version"), lang);
+    let version = version.short('V').long("version").global(command.is_propagate_version_set());
+    let command = localize_tree(command, lang, footer_of, &mut Vec::new());
+    command.disable_help_subcommand(true).disable_version_flag(true).arg(version)
+}
+
+fn flag(id: &'static str, action: ArgAction, help: Phrase, lang: Lang) -> Arg {
+    Arg::new(id).action(action).help(lang.localize(help)).help_heading(lang.localize(Phrase("help-page-options")))
 }
 
 fn localize_tree(command: Command, lang: Lang, footer_of: HelpFooter<'_>, path: &mut Vec<String>) -> Command {
     let about = help_text(command.get_about(), lang);
+    let help = flag("help", ArgAction::Help, Phrase("help-print-help"), lang).short('h').long("help");
     let mut command = command
         .about(about)
         .subcommand_help_heading(lang.localize(Phrase("help-page-commands")))
         .subcommand_value_name(lang.localize(Phrase("help-page-command")))
         .disable_help_flag(true)
         .mut_args(|arg| localize_arg(arg, lang))
-        .arg(
-            Arg::new("help")
-                .short('h')
-                .long("help")
-                .action(ArgAction::Help)
-                .help(lang.localize(Phrase("help-print-help")))
-                .help_heading(lang.localize(Phrase("help-page-options"))),
-        );
+        .arg(help);
     if let Some(text) = footer_of(&path.join(" "), &command) {
         command = command.after_help(text);
     }
-    let template = format!(
-        "{{about-with-newline}}\n{}: {{usage}}\n\n{{all-args}}{}",
-        lang.localize(Phrase("help-page-usage")),
-        footer(&command)
-    );
+    let usage = lang.localize(Phrase("help-page-usage"));
+    let template = format!("{{about-with-newline}}\n{usage}: {{usage}}\n\n{{all-args}}{}", footer(&command));
     command.help_template(template).mut_subcommands(|sub| {
         path.push(sub.get_name().to_owned());
         let sub = localize_tree(sub, lang, footer_of, path);
@@ -142,12 +129,12 @@ pub fn usage_error_in_portuguese(error: &clap::Error) -> String {
     };
     let argument = context(ContextKind::InvalidArg);
     let value = context(ContextKind::InvalidValue);
+    let command = context(ContextKind::InvalidSubcommand);
+    let other = context(ContextKind::PriorArg);
     let lang = Lang::PtBr;
     let mut lines = vec![match error.kind() {
         ErrorKind::UnknownArgument => say!(lang, "help-page-unknown-argument", argument),
-        ErrorKind::InvalidSubcommand => {
-            say!(lang, "help-page-unknown-command", command = context(ContextKind::InvalidSubcommand))
-        }
+        ErrorKind::InvalidSubcommand => say!(lang, "help-page-unknown-command", command),
         ErrorKind::MissingRequiredArgument => say!(lang, "help-page-missing", argument),
         ErrorKind::MissingSubcommand | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             say!(lang, "help-page-missing-command")
@@ -156,9 +143,7 @@ pub fn usage_error_in_portuguese(error: &clap::Error) -> String {
         ErrorKind::InvalidValue | ErrorKind::ValueValidation => {
             say!(lang, "help-page-bad-value", argument, value, why = std::error::Error::source(error))
         }
-        ErrorKind::ArgumentConflict => {
-            say!(lang, "help-page-conflict", argument, other = context(ContextKind::PriorArg))
-        }
+        ErrorKind::ArgumentConflict => say!(lang, "help-page-conflict", argument, other),
         ErrorKind::InvalidUtf8 => say!(lang, "help-page-not-utf8"),
         _ => error.to_string().trim_end().to_owned(),
     }];

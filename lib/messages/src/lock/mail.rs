@@ -20,43 +20,31 @@ pub fn unlock_refused_mail(unit: &str, at: &str, address: &str, reason: LockReas
             theft_advice(unit)
         ),
     };
-    (
-        format!("O computador de {unit} continua trancado"),
-        format!(
-            "Em {at}, o computador de {unit} pediu para ser desbloqueado, do endereço {address}. A rede recusou. \
-             {why}\n\n\
-             {advice}"
-        ),
-    )
+    let body = format!(
+        "Em {at}, o computador de {unit} pediu para ser desbloqueado, do endereço {address}. A rede recusou. \
+         {why}\n\n{advice}"
+    );
+    (format!("O computador de {unit} continua trancado"), body)
 }
 
 /// The unlock server unlocked a server that had been silent since `since`.
 #[must_use]
 pub fn unlocked_mail(unit: &str, at: &str, address: &str, since: &str) -> (String, String) {
-    (
-        format!("O computador de {unit} foi desbloqueado"),
-        format!(
-            "Em {at}, a rede desbloqueou o computador de {unit}, que se conectou do endereço {address}. Ele estava \
-             parado desde {since}.\n\n\
-             Depois de uma falta de energia, isso é normal.\n\n\
-             {}",
-            theft_advice(unit)
-        ),
-    )
+    let body = format!(
+        "Em {at}, a rede desbloqueou o computador de {unit}, que se conectou do endereço {address}. Ele estava \
+         parado desde {since}.\n\nDepois de uma falta de energia, isso é normal.\n\n"
+    );
+    (format!("O computador de {unit} foi desbloqueado"), body + &theft_advice(unit))
 }
 
 /// A unit reports that staff have unlocked it with the unlock code.
 #[must_use]
 pub fn unlocked_by_code_mail(unit: &str, at: &str, address: &str) -> (String, String) {
-    (
-        format!("O computador de {unit} foi desbloqueado com o código"),
-        format!(
-            "Em {at}, o computador de {unit} avisou, do endereço {address}, que alguém digitou o código de \
-             desbloqueio dele.\n\n\
-             {}",
-            theft_advice(unit)
-        ),
-    )
+    let body = format!(
+        "Em {at}, o computador de {unit} avisou, do endereço {address}, que alguém digitou o código de \
+         desbloqueio dele.\n\n"
+    );
+    (format!("O computador de {unit} foi desbloqueado com o código"), body + &theft_advice(unit))
 }
 
 fn theft_advice(unit: &str) -> String {

@@ -78,6 +78,11 @@ impl RunbookCluster {
         self.nodes.iter().filter(|node| node.votes).count()
     }
 
+    /// The number of voters with its noun.
+    fn voters_text(&self) -> String {
+        count_with_noun(self.voter_count() as u64, "votante", "votantes")
+    }
+
     /// How many voters are a majority.
     pub fn majority(&self) -> usize {
         self.voter_count() / 2 + 1
@@ -103,16 +108,14 @@ pub fn runbook_pages(cluster: &RunbookCluster) -> Vec<RunbookPage> {
     pages
 }
 
-fn new_page(file: String, title: String, cluster: &RunbookCluster, body: &str) -> RunbookPage {
-    let text = format!(
-        "# {title}\n\nCluster {} ({}), {}. Gerado em {} com `plantao runbook`.\n\n{}\n",
-        cluster.name,
-        cluster.id,
-        cluster.label,
-        cluster.printed_at,
-        body.trim()
-    );
-    RunbookPage { file, title, text }
+fn new_page(file: &str, title: &str, cluster: &RunbookCluster, body: &str) -> RunbookPage {
+    let RunbookCluster { name, id, label, printed_at, .. } = cluster;
+    let origin = format!("Cluster {name} ({id}), {label}. Gerado em {printed_at} com `plantao runbook`.");
+    RunbookPage { file: file.into(), title: title.into(), text: format!("# {title}\n\n{origin}\n\n{}\n", body.trim()) }
+}
+
+fn new_lost_node_page(name: &str, cluster: &RunbookCluster, body: &str) -> RunbookPage {
+    new_page(&format!("queda-{name}.md"), &format!("O nó {name} parou"), cluster, body)
 }
 
 /// Contacts, or lines to fill in by hand.
@@ -128,11 +131,16 @@ fn contacts_section(cluster: &RunbookCluster) -> String {
 
 /// The command that gives a computer access through this node.
 fn context_setup_command(node: Option<&RunbookNode>) -> String {
-    let address = node.and_then(|node| node.address.rsplit_once(':'));
-    let (host, peer_port) = address.map_or(("no.example", ""), |(host, port)| (host.trim_matches(['[', ']']), port));
-    let port = peer_port.parse::<u16>().ok().and_then(|port| port.checked_sub(2)).filter(|port| *port != 7400);
-    let port = port.map(|port| format!(" --port {port}")).unwrap_or_default();
+    let (host, port) =
+        node.and_then(|node| host_and_port_option(&node.address)).unwrap_or(("no.example", String::new()));
     format!("plantao context setup {host}{port} --dir /media/autoridade")
+}
+
+/// Returns the host of a peer address, and the option `--port` if the node does not use the usual ports.
+fn host_and_port_option(address: &str) -> Option<(&str, String)> {
+    let (host, peer_port) = address.rsplit_once(':')?;
+    let port = peer_port.parse::<u16>().ok().and_then(|port| port.checked_sub(2)).filter(|port| *port != 7400);
+    Some((host.trim_matches(['[', ']']), port.map(|port| format!(" --port {port}")).unwrap_or_default()))
 }
 
 fn join_names(nodes: &[&RunbookNode]) -> String {
@@ -159,22 +167,10 @@ fn fault_tolerance_text(left: usize, majority: usize) -> String {
 fn first_page(cluster: &RunbookCluster) -> RunbookPage {
     let leader = cluster.leader().map_or_else(|| "ninguém: falta a maioria".to_owned(), |node| node.name.clone());
     let next = cluster.leader.map(|leader| join_names(&cluster.next_leaders(leader))).filter(|names| !names.is_empty());
-    let rows: String = cluster
-        .nodes
-        .iter()
-        .map(|node| {
-            format!(
-                "| {} | {} | {} | {} | {} | {} | {} |\n",
-                node.name,
-                node.number,
-                node_kind_label(node),
-                node.site,
-                node.country,
-                node.medium,
-                node.address
-            )
-        })
-        .collect();
+    let row = |node @ RunbookNode { name, number, site, country, medium, address, .. }: &RunbookNode| {
+        format!("| {name} | {number} | {} | {site} | {country} | {medium} | {address} |\n", node_kind_label(node))
+    };
+    let rows = String::from_iter(cluster.nodes.iter().map(row));
     let lost_advice: String =
         cluster.nodes.iter().map(|node| format!("- O nó {} parou: `queda-{}.md`\n", node.name, node.name)).collect();
     let body = format!(
@@ -215,13 +211,13 @@ fn first_page(cluster: &RunbookCluster) -> RunbookPage {
          - Quem guarda o quê, e como trocar de TI: `sucessor.md`\n\
          - O que dizer à equipe: `aviso-a-equipe.md`\n",
         next.unwrap_or_else(|| "–".to_owned()),
-        count_with_noun(cluster.voter_count() as u64, "votante", "votantes"),
+        cluster.voters_text(),
         cluster.majority(),
         fault_tolerance_text(cluster.voter_count(), cluster.majority()) + &relay::relay_caveat(cluster),
         contacts_section(cluster),
         access = context_setup_command(cluster.nodes.last()),
     );
-    new_page("leia-primeiro.md".to_owned(), "Leia primeiro: roteiros de emergência".to_owned(), cluster, &body)
+    new_page("leia-primeiro.md", "Leia primeiro: roteiros de emergência", cluster, &body)
 }
 
 fn operator_handover_page(cluster: &RunbookCluster) -> RunbookPage {
@@ -241,7 +237,7 @@ fn operator_handover_page(cluster: &RunbookCluster) -> RunbookPage {
         if rows.is_empty() { "| **O cluster não informou a lista. Gere esta folha de novo.** | |\n" } else { &rows },
         context_setup_command(cluster.nodes.iter().min_by_key(|node| node.keyed)),
     );
-    new_page("sucessor.md".to_owned(), "Folha do sucessor".to_owned(), cluster, &body)
+    new_page("sucessor.md", "Folha do sucessor", cluster, &body)
 }
 
 fn notice_page(cluster: &RunbookCluster) -> RunbookPage {
@@ -273,16 +269,16 @@ fn notice_page(cluster: &RunbookCluster) -> RunbookPage {
          > O sistema voltou às ___:___. Podem salvar normalmente. Lancem agora o que foi anotado em papel.\n",
         contacts_section(cluster)
     );
-    new_page("aviso-a-equipe.md".to_owned(), "Se o sistema parar: aviso à equipe".to_owned(), cluster, &body)
+    new_page("aviso-a-equipe.md", "Se o sistema parar: aviso à equipe", cluster, &body)
 }
 
 fn switchover_page(cluster: &RunbookCluster) -> RunbookPage {
-    let (Some(leader), Some(next)) =
-        (cluster.leader(), cluster.leader.and_then(|leader| cluster.next_leaders(leader).into_iter().next()))
-    else {
+    let page = |body: &str| new_page("troca-planejada.md", "Trocar o líder de propósito", cluster, body);
+    let successors = cluster.leader.map(|leader| cluster.next_leaders(leader)).unwrap_or_default();
+    let (Some(leader), Some(next)) = (cluster.leader(), successors.first()) else {
         let body = "Não dá para trocar o líder agora: o cluster está sem líder ou só tem um votante. Comece por \
                     `maioria-perdida.md`.";
-        return new_page("troca-planejada.md".to_owned(), "Trocar o líder de propósito".to_owned(), cluster, body);
+        return page(body);
     };
     let body = format!(
         "Faça isto antes de desligar, atualizar ou mudar de lugar o servidor de **{from}**. Nenhum dado se perde; o \
@@ -316,10 +312,11 @@ fn switchover_page(cluster: &RunbookCluster) -> RunbookPage {
         from = leader.name,
         to = next.name
     );
-    new_page("troca-planejada.md".to_owned(), "Trocar o líder de propósito".to_owned(), cluster, &body)
+    page(&body)
 }
 
 fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
+    let RunbookNode { name, number, site, country, medium, address, .. } = node;
     let leads = Some(node.number) == cluster.leader;
     let next = cluster.next_leaders(node.number);
     let left = next.len();
@@ -327,14 +324,13 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
     let happens = match (leads, node.votes, enough) {
         (_, _, false) => {
             "Sem ele não há maioria: **o trabalho fica provisório** até ele voltar. Se ele se perdeu, siga `maioria-perdida.md` em vez do passo 4."
-                .to_owned()
         }
-        (true, _, true) => format!(
+        (true, _, true) => &format!(
             "Ele é o líder. **{}** assume sozinho em até três segundos; nada do que foi confirmado se perde.",
             join_names(&next)
         ),
-        (false, true, true) => "O cluster continua gravando sem ele; ninguém precisa assumir.".to_owned(),
-        (false, false, true) => "Ele não vota: o cluster continua como antes, com uma cópia a menos.".to_owned(),
+        (false, true, true) => "O cluster continua gravando sem ele; ninguém precisa assumir.",
+        (false, false, true) => "Ele não vota: o cluster continua como antes, com uma cópia a menos.",
     };
     let copies = if node.keyed {
         "As fotos que estavam nele também estão em outro nó."
@@ -362,13 +358,10 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
     } else {
         ""
     };
-    let fault_tolerance = if enough {
-        fault_tolerance_text(left, cluster.majority())
-    } else {
-        "nada é confirmado até ele voltar".to_owned()
-    };
+    let fault_tolerance =
+        if enough { &fault_tolerance_text(left, cluster.majority()) } else { "nada é confirmado até ele voltar" };
     let body = format!(
-        "{} em **{}** ({}), mídia {}, endereço {}.\n\n\
+        "{} em **{site}** ({country}), mídia {medium}, endereço {address}.\n\n\
          ## Quem age\n\
          Quem está no local liga o servidor e olha a tela; a TI decide.\n\n\
          {}\n\
@@ -376,7 +369,7 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
          ```console\n\
          $ plantao status\n\
          ```\n\
-         Na linha de {} aparece \"sem resposta\". Se o comando disser \"nenhum cluster escolhido\", este computador \
+         Na linha de {name} aparece \"sem resposta\". Se o comando disser \"nenhum cluster escolhido\", este computador \
          ainda não tem acesso: `{access}`.\n\n\
          ## O que acontece sozinho\n\
          {happens} Sobram {left} de {}: {fault_tolerance}. {copies}\n\n\
@@ -389,7 +382,7 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
          4. O disco ou o servidor se perdeu de vez: prepare outro servidor para entrar no lugar dele. **Nunca** \
          restaure uma cópia do diretório de dados.\n\n\
          ```console\n\
-         $ plantao member replace {} --invite --reason 'servidor perdido'\n\
+         $ plantao member replace {name} --invite --reason 'servidor perdido'\n\
          ```\n\n\
          Tenha à mão o pendrive da autoridade certificadora e a chave de recuperação. O comando mostra o que executar \
          no servidor novo. O nó antigo sai do cluster quando o novo estiver em dia, e o comando revoga os \
@@ -405,28 +398,20 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
          ## Como voltar\n\
          {}\n",
         capitalised(node_kind_label(node)),
-        node.site,
-        node.country,
-        node.medium,
-        node.address,
         contacts_section(cluster),
-        node.name,
-        count_with_noun(cluster.voter_count() as u64, "votante", "votantes"),
-        node.name,
+        cluster.voters_text(),
         match (leads, next.first()) {
             (true, Some(next)) if enough => format!(
                 "Se {name} deve liderar de novo e não assumiu sozinho em alguns minutos:\n\
                  ```console\n$ plantao switchover --expect-leader {next} --to {name} --reason retorno\n```\n\
                  Se ele é o líder preferido (`plantao node prefer {name}`), basta `plantao failback --reason retorno`.",
-                name = node.name,
                 next = next.name
             ),
             _ => "Nada a fazer: ele volta sozinho ao que fazia antes.".to_owned(),
         },
         access = context_setup_command(cluster.nodes.iter().find(|other| other.number != node.number).or(Some(node))),
-        number = node.number,
     );
-    new_page(format!("queda-{}.md", node.name), format!("O nó {} parou", node.name), cluster, &body)
+    new_lost_node_page(name, cluster, &body)
 }
 
 fn lost_majority_page(cluster: &RunbookCluster) -> RunbookPage {
@@ -439,7 +424,7 @@ fn lost_majority_page(cluster: &RunbookCluster) -> RunbookPage {
         |node: &RunbookNode| format!("   - {}: `plantao pki revoke {} --machine`\n", node.name, node.number);
     let revocations: String = cluster.nodes.iter().map(revocation).collect();
     let body = format!(
-        "O cluster tem {} e só confirma gravações se pelo menos {} funcionarem. O trabalho segue provisório em cada \
+        "O cluster tem {} e só confirma gravações se pelo menos {majority} funcionarem. O trabalho segue provisório em cada \
          unidade cujo nó funciona.\n\n\
          {list}\n\
          {relay}## Quem age\n\
@@ -454,7 +439,7 @@ fn lost_majority_page(cluster: &RunbookCluster) -> RunbookPage {
          ```\n\
          Aparece \"SEM QUÓRUM\". Avise as unidades (`aviso-a-equipe.md`) antes de continuar.\n\n\
          ## O que fazer\n\
-         1. **Ligue os votantes que pararam.** Basta chegar a {}: ligar um servidor ou restabelecer a internet \
+         1. **Ligue os votantes que pararam.** Basta chegar a {majority}: ligar um servidor ou restabelecer a internet \
          resolve, sem perder nada. Espere por isso enquanto houver esperança: as unidades com nó ligado trabalham em \
          modo provisório.\n\
          2. Só se os outros se perderam de vez (incêndio, furto, discos queimados), e as duas pessoas concordam: \
@@ -483,12 +468,11 @@ fn lost_majority_page(cluster: &RunbookCluster) -> RunbookPage {
          ## Como voltar\n\
          Do passo 1, não há nada a desfazer. Do passo 2 **não há volta**: os nós antigos são recusados e precisam \
          entrar de novo, como nós novos.\n",
-        count_with_noun(cluster.voter_count() as u64, "votante", "votantes"),
-        cluster.majority(),
+        cluster.voters_text(),
         contacts_section(cluster),
-        cluster.majority(),
+        majority = cluster.majority(),
         access = context_setup_command(voters.first().copied()),
         relay = relay::recovery_warning(cluster),
     );
-    new_page("maioria-perdida.md".to_owned(), "A maioria dos nós parou".to_owned(), cluster, &body)
+    new_page("maioria-perdida.md", "A maioria dos nós parou", cluster, &body)
 }

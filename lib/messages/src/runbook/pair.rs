@@ -1,6 +1,6 @@
 //! The runbook texts for a cluster of one unit and the off-site node, where neither has a majority alone.
 
-use super::{RunbookCluster, RunbookNode, RunbookPage, contacts_section, context_setup_command, new_page};
+use super::{RunbookCluster, RunbookNode, RunbookPage, contacts_section, context_setup_command, new_lost_node_page};
 
 /// The other node, if this is such a cluster.
 pub(super) fn other_node_of_pair<'a>(cluster: &'a RunbookCluster, node: &RunbookNode) -> Option<&'a RunbookNode> {
@@ -72,5 +72,5 @@ pub(super) fn lost_partner_page(
         contacts = contacts_section(cluster),
         access = context_setup_command(Some(other)),
     );
-    new_page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)
+    new_lost_node_page(name, cluster, &body)
 }

@@ -1,6 +1,6 @@
 //! The runbook texts about a relay, through which units behind NAT reach each other.
 
-use super::{RunbookCluster, RunbookNode, RunbookPage, contacts_section, new_page};
+use super::{RunbookCluster, RunbookNode, RunbookPage, contacts_section, host_and_port_option, new_lost_node_page};
 
 fn relay_node(cluster: &RunbookCluster) -> Option<&RunbookNode> {
     cluster.nodes.iter().find(|node| Some(node.number) == cluster.relay)
@@ -25,10 +25,8 @@ pub(super) fn recovery_warning(cluster: &RunbookCluster) -> String {
 }
 
 pub(super) fn lost_relay_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
-    let RunbookNode { name, number, address, .. } = node;
-    let host = address.rsplit_once(':').map_or(address.as_str(), |(host, _)| host.trim_matches(['[', ']']));
-    let port = address.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok()?.checked_sub(2));
-    let port = port.filter(|port| *port != 7400).map(|port| format!(" --port {port}")).unwrap_or_default();
+    let RunbookNode { name, number, site, address, .. } = node;
+    let (host, port) = host_and_port_option(address).unwrap_or((address, String::new()));
     let find = if host.parse::<std::net::IpAddr>().is_ok() {
         format!(
             "As unidades conhecem {name} pelo endereço {host}. Peça ao provedor o mesmo endereço para o servidor \
@@ -74,8 +72,7 @@ pub(super) fn lost_relay_page(cluster: &RunbookCluster, node: &RunbookNode) -> R
          Os dois terminam sem erro. Peça às unidades que abram a página Pendências.\n\n\
          ## Como voltar\n\
          Nada a fazer. Apague a pasta `ponte` no seu computador e no servidor: o certificado dela já foi revogado.\n",
-        site = node.site,
         contacts = contacts_section(cluster),
     );
-    new_page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)
+    new_lost_node_page(name, cluster, &body)
 }

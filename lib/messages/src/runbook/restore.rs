@@ -44,7 +44,7 @@ pub(super) fn undo_page(cluster: &RunbookCluster) -> RunbookPage {
         identity = "--cert desfazer.crt --key desfazer.key",
         scope = format_args!("--unit {} --day 2026-12-22 --at '2026-12-22 17:55'", first_unit(cluster)),
     );
-    new_page("desfazer.md".to_owned(), "Desfazer um engano".to_owned(), cluster, &body)
+    new_page("desfazer.md", "Desfazer um engano", cluster, &body)
 }
 
 pub(super) fn total_loss_page(cluster: &RunbookCluster) -> RunbookPage {
@@ -92,7 +92,7 @@ pub(super) fn total_loss_page(cluster: &RunbookCluster) -> RunbookPage {
         contacts_section(cluster),
         name = cluster.name,
     );
-    new_page("tudo-perdido.md".to_owned(), "Todos os servidores se perderam".to_owned(), cluster, &body)
+    new_page("tudo-perdido.md", "Todos os servidores se perderam", cluster, &body)
 }
 
 pub(super) fn ransomware_page(cluster: &RunbookCluster) -> RunbookPage {
@@ -135,5 +135,5 @@ pub(super) fn ransomware_page(cluster: &RunbookCluster) -> RunbookPage {
          Não ligue os servidores antigos à rede antes de reinstalar o sistema deles.\n",
         contacts_section(cluster),
     );
-    new_page("ransomware.md".to_owned(), "Ransomware".to_owned(), cluster, &body)
+    new_page("ransomware.md", "Ransomware", cluster, &body)
 }

@@ -12,8 +12,7 @@ use super::Error;
 use super::format::catalog::Catalog;
 use super::format::name::{chunk_path, parse_chunk_path};
 use super::format::source::ArchiveSource as _;
-use super::format::sums;
-use super::format::sums::sha256;
+use super::format::sums::{self, sha256};
 use super::location::ArchiveLocation;
 use std::collections::BTreeMap;
 
@@ -45,8 +44,7 @@ impl ChunkListing {
     async fn read_folder(location: &ArchiveLocation, folder: &str) -> Result<Self, Error> {
         let entries = location.list(folder).await?;
         let mut listing = Self::default();
-        for path in entries.keys().filter(|path| path.strip_prefix("chunks/").is_some_and(sums::is_checksum_list_path))
-        {
+        for path in entries.keys().filter(|path| is_list_path(path)) {
             let list = location.read(path).await?.filter(|list| list_path(list) == *path);
             let Some(lines) = list.as_deref().and_then(sums::parse_checksum_list) else {
                 listing.damaged_lists.push(path.clone());
@@ -90,6 +88,10 @@ impl ArchiveLocation {
         let index = catalog.index_files().into_iter().map(|(_, bytes)| bytes.len() as u64);
         Ok(files.chain(index).chain(chunks.values().filter_map(|lengths| lengths.listed)).sum())
     }
+}
+
+pub(super) fn is_list_path(path: &str) -> bool {
+    path.strip_prefix("chunks/").is_some_and(sums::is_checksum_list_path)
 }
 
 /// Formats a chunk's entry for a chunk list.

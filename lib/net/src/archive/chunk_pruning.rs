@@ -11,8 +11,7 @@ use super::format::catalog::{Catalog, split_head_path};
 use super::format::chunk_count::ChunkCount;
 use super::format::name::{chunk_path, parse_chunk_path};
 use super::format::source::ArchiveSource as _;
-use super::format::sums;
-use super::format::sums::{from_hex, sha256};
+use super::format::sums::{self, from_hex, sha256};
 use super::location::ArchiveLocation;
 use super::survey::SeriesListing;
 use super::{DAY_MS, Error, KEPT_DAYS_MIN, UnsuitableLocation};
@@ -46,14 +45,11 @@ impl UnreferencedChunks {
 
     /// Returns an empty record if the file is missing or damaged, so that every waiting period starts again.
     async fn read(location: &ArchiveLocation) -> Result<Self, Error> {
-        let file = location
-            .read(UNREFERENCED_FILE)
-            .await?
-            .and_then(|bytes| serde_json::from_slice::<(Self, String)>(&bytes).ok());
-        Ok(file
-            .filter(|(unreferenced, digest)| unreferenced.digest() == *digest)
-            .map(|(unreferenced, _)| unreferenced)
-            .unwrap_or_default())
+        let file = location.read(UNREFERENCED_FILE).await?;
+        Ok(match file.and_then(|bytes| serde_json::from_slice::<(Self, String)>(&bytes).ok()) {
+            Some((unreferenced, digest)) if unreferenced.digest() == digest => unreferenced,
+            _ => Self::default(),
+        })
     }
 }
 
@@ -75,19 +71,17 @@ pub(super) async fn record_unreferenced_chunks(
 ) -> Result<(), Error> {
     let previous = UnreferencedChunks::read(location).await?;
     let until_ms = newest_ms(catalogs);
-    let ids =
-        chunk_files(location).await?.into_keys().filter(|id| !referenced.contains(id)).map(|id| HEXLOWER.encode(&id));
-    let mut unreferenced =
-        Vec::from_iter(ids.map(|id| (previous.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id)));
+    let ids = chunk_files(location).await?.into_keys().filter(|id| !referenced.contains(id));
+    let with_time = |id: String| (previous.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id);
+    let mut unreferenced = Vec::from_iter(ids.map(|id| with_time(HEXLOWER.encode(&id))));
     unreferenced.sort_unstable();
     let since_ms = unreferenced.into_iter().take(UNREFERENCED_MAX).map(|(since_ms, id)| (id, since_ms)).collect();
     let unreferenced = UnreferencedChunks { until_ms, since_ms };
     if unreferenced == previous || (unreferenced.since_ms.is_empty() && previous.since_ms.is_empty()) {
         return Ok(());
     }
-    location
-        .write(UNREFERENCED_FILE, format!("{}\n", serde_json::json!((&unreferenced, unreferenced.digest()))).into())
-        .await
+    let file = format!("{}\n", serde_json::json!((&unreferenced, unreferenced.digest())));
+    location.write(UNREFERENCED_FILE, file.into()).await
 }
 
 /// A number of chunks, and their size.
@@ -126,7 +120,7 @@ impl ChunkPruning {
     /// # Errors
     /// The location is a bucket, is in use, has no archive or a damaged one, or its last backup noted no unused chunks.
     pub async fn plan(location: ArchiveLocation, now_ms: i64) -> Result<Self, Error> {
-        let unfit = |why| Error::UnsuitableLocation { location: location.to_string(), why };
+        let unfit = |why| Error::unsuitable(&location, why);
         if location.is_bucket() {
             return Err(unfit(UnsuitableLocation::NeverForgets));
         }
@@ -186,10 +180,9 @@ impl ChunkPruning {
         for path in location.list(chunk_lists::LISTS_FOLDER).await?.into_keys() {
             let list = location.read(&path).await?.filter(|list| chunk_lists::list_path(list) == path);
             let Some(lines) = list.as_deref().and_then(sums::parse_checksum_list) else { continue };
-            let is_dead =
-                |line: &&sums::ChecksumEntry<'_>| parse_chunk_path(line.path).is_some_and(|id| deletable.contains(&id));
-            if lines.iter().any(|line| is_dead(&line)) {
-                let kept = lines.iter().filter(|line| !is_dead(line));
+            let is_dead = |path| parse_chunk_path(path).is_some_and(|id| deletable.contains(&id));
+            if lines.iter().any(|line| is_dead(line.path)) {
+                let kept = lines.iter().filter(|line| !is_dead(line.path));
                 let kept: String =
                     kept.map(|line| sums::checksum_line_with_length(&line.digest, line.path, line.bytes)).collect();
                 if !kept.is_empty() {

@@ -7,7 +7,7 @@
 //! attacker may control the node, so nothing that the node sends can replace or delete a recent file.
 
 use super::backend::ByteProgress;
-use super::chunk_lists::{ChunkLengths, ChunkListing};
+use super::chunk_lists::{self, ChunkLengths, ChunkListing};
 use super::format::catalog::{Catalog, split_head_path, split_series_path};
 use super::format::chunk_count::ChunkCount;
 use super::format::name::{FileKind, FileName, chunk_path, parse_chunk_path};
@@ -15,10 +15,11 @@ use super::format::source::ArchiveSource;
 use super::format::sums::{Digest, sha256};
 use super::format::timeline::{Timeline, Timelines};
 use super::location::ArchiveLocation;
-use super::reread_schedule::{RecheckDepth, RereadSchedule};
+use super::reread_schedule::{self, RecheckDepth, RereadSchedule};
 use super::survey::SeriesListing;
 use super::verify::CopyVerification;
-use super::{DAY_MS, Error, KEPT_DAYS_MIN, chunk_lists, reread_schedule, verify};
+use super::{ArchiveHead, DAY_MS, Error, KEPT_DAYS_MIN, chunk_pruning, verify};
+use TransferOutcome::{Kept, Repaired, Unavailable, Written};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use std::collections::{BTreeMap, BTreeSet};
@@ -123,18 +124,16 @@ impl ArchiveCopy {
         let lock = location.backend.lock_for_writing().await?;
         let survey = SeriesListing::read_from(&location).await?;
         let ChunkListing { chunks, damaged_lists } = ChunkListing::read_from(&location).await?;
-        let damaged = BTreeSet::new();
-        let progress = BackupProgress::default();
         Ok(Self {
             location,
             survey,
             chunks,
             damaged_lists,
-            damaged,
+            damaged: BTreeSet::new(),
             reads: None,
             small_disk_bytes: SMALL_DISK_BYTES,
             recheck,
-            progress,
+            progress: BackupProgress::default(),
             _lock: lock,
         })
     }
@@ -160,9 +159,8 @@ impl ArchiveCopy {
         });
         let chunks = |is_wanted: &dyn Fn(&[u8; 32]) -> bool| {
             let wanted = self.chunks.iter().filter(|(id, _)| is_wanted(id));
-            Vec::from_iter(
-                wanted.map(|(id, lengths)| (chunk_path(id), Checksum::Chunk(*id), lengths.found.unwrap_or(0))),
-            )
+            let files = wanted.map(|(id, lengths)| (chunk_path(id), Checksum::Chunk(*id), lengths.found.unwrap_or(0)));
+            Vec::from_iter(files)
         };
         let due = Vec::from_iter(rows.chain(chunks(&is_due)));
         let mut damaged = find_damaged_files(&self.location, due, on_bytes).await?;
@@ -216,12 +214,8 @@ impl ArchiveCopy {
     }
 
     fn check_cluster(&self, catalog: &Catalog) -> Result<(), Error> {
-        if self
-            .survey
-            .catalogs
-            .iter()
-            .any(|ours| ours.head.original_cluster_key() != catalog.head.original_cluster_key())
-        {
+        let cluster_key = catalog.head.original_cluster_key();
+        if self.survey.catalogs.iter().any(|ours| ours.head.original_cluster_key() != cluster_key) {
             return Err(Error::Foreign { location: self.location.to_string() });
         }
         Ok(())
@@ -267,7 +261,7 @@ impl ArchiveCopy {
         let location = &self.location;
         let copy = |(path, digest): (String, Digest)| async move {
             match copy_file(location, from, &path, Checksum::Sha256(digest)).await? {
-                TransferOutcome::Unavailable => Err(Error::Damaged { path }),
+                Unavailable => Err(Error::Damaged { path }),
                 done => Ok((path, done)),
             }
         };
@@ -316,9 +310,7 @@ impl ArchiveCopy {
         let mut transfers = stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX);
         let mut list = String::new();
         while let Some((id, done)) = transfers.try_next().await? {
-            if let TransferOutcome::Kept(chunk) | TransferOutcome::Written(chunk) | TransferOutcome::Repaired(chunk) =
-                &done
-            {
+            if let Kept(chunk) | Written(chunk) | Repaired(chunk) = &done {
                 self.damaged.remove(&chunk_path(&id));
                 let bytes = Some(chunk.len() as u64);
                 let before = self.chunks.insert(id, ChunkLengths { listed: bytes, found: bytes });
@@ -383,14 +375,13 @@ impl ArchiveCopy {
             return Err(Error::Damaged { path: format!("{series}/{head}") });
         }
         let count = ChunkCount { listed: self.chunks.len() as u64, missing: self.progress.missing_chunks };
-        for (path, bytes) in
-            [(catalog.head.chunk_count_path(), count.encode())].into_iter().chain(catalog.index_files())
-        {
+        let count_file = (catalog.head.chunk_count_path(), count.encode());
+        for (path, bytes) in std::iter::once(count_file).chain(catalog.index_files()) {
             if self.location.read(&path).await?.as_ref() == Some(&bytes) {
-                self.progress.record_transfer(&TransferOutcome::Kept(bytes));
+                self.progress.record_transfer(&Kept(bytes));
             } else {
                 self.location.write(&path, bytes.clone()).await?;
-                self.progress.record_transfer(&TransferOutcome::Written(bytes));
+                self.progress.record_transfer(&Written(bytes));
             }
         }
         self.survey.catalogs.retain(|ours| ours.head.series_folder() != series);
@@ -430,8 +421,7 @@ impl ArchiveCopy {
         if self.location.is_bucket() {
             return Ok(());
         }
-        super::chunk_pruning::record_unreferenced_chunks(&self.location, &self.survey.catalogs, referenced, now_ms)
-            .await
+        chunk_pruning::record_unreferenced_chunks(&self.location, &self.survey.catalogs, referenced, now_ms).await
     }
 
     /// Sets aside every timeline that the committed `catalog` does not continue. No file is removed.
@@ -464,20 +454,15 @@ impl ArchiveCopy {
         let mut unused: BTreeSet<&str> =
             entries.iter().filter(|(_, entry)| entry.written_ms < young_ms).map(|(path, _)| path.as_str()).collect();
         // A run may have committed other series of the timeline too, to fill a gap.
-        let committed = self
-            .survey
-            .catalogs
-            .iter()
-            .filter(|ours| !entries.contains_key(&format!("{}/{}", ours.head.series_folder(), ours.head.path())));
+        let is_new = |head: &ArchiveHead| !entries.contains_key(&format!("{}/{}", head.series_folder(), head.path()));
+        let committed = self.survey.catalogs.iter().filter(|ours| is_new(&ours.head));
         for path in committed.chain([current]).flat_map(Catalog::paths) {
             unused.remove(path.as_str());
         }
         let others = self.other_timelines(current);
-        let others: Vec<String> =
-            others.iter().flat_map(|one| &one.catalogs).map(|one| one.head.series_folder()).collect();
-        unused.retain(|path| {
-            split_series_path(path).is_none_or(|(series, _)| !others.iter().any(|other| other == series))
-        });
+        let others = Vec::from_iter(others.iter().flat_map(|one| &one.catalogs).map(|one| one.head.series_folder()));
+        let is_other = |series: &str| others.iter().any(|other| other == series);
+        unused.retain(|path| split_series_path(path).is_none_or(|(series, _)| !is_other(series)));
         let heads: BTreeMap<(&str, &str), i64> =
             entries.iter().filter_map(|(path, entry)| Some((split_head_path(path)?, entry.written_ms))).collect();
         let mut heads: Vec<_> = heads.into_iter().map(|(head, written_ms)| (written_ms, head)).collect();
@@ -498,8 +483,7 @@ impl ArchiveCopy {
             }
         }
         // Heads are deleted first, so that after a crash no head lists a missing file.
-        let (heads, others): (Vec<&str>, Vec<&str>) =
-            unused.into_iter().partition(|path| split_head_path(path).is_some());
+        let (heads, others): (Vec<_>, Vec<_>) = unused.into_iter().partition(|path| split_head_path(path).is_some());
         for path in heads.into_iter().chain(others) {
             self.location.remove(path).await?;
         }
@@ -510,14 +494,14 @@ impl ArchiveCopy {
 impl BackupProgress {
     fn record_transfer(&mut self, done: &TransferOutcome) {
         match done {
-            TransferOutcome::Kept(bytes) => self.held_bytes += bytes.len() as u64,
-            TransferOutcome::Written(bytes) | TransferOutcome::Repaired(bytes) => {
-                self.repaired_files += u64::from(matches!(done, TransferOutcome::Repaired(_)));
+            Kept(bytes) => self.held_bytes += bytes.len() as u64,
+            Written(bytes) | Repaired(bytes) => {
+                self.repaired_files += u64::from(matches!(done, Repaired(_)));
                 self.held_bytes += bytes.len() as u64;
                 self.written_bytes += bytes.len() as u64;
                 self.written_files += 1;
             }
-            TransferOutcome::Unavailable => self.missing_chunks += 1,
+            Unavailable => self.missing_chunks += 1,
         }
     }
 }
@@ -554,9 +538,9 @@ async fn copy_file(
     let found = to.read(path).await?;
     let was_there = found.is_some();
     if let Some(bytes) = found.filter(is_good) {
-        return Ok(TransferOutcome::Kept(bytes));
+        return Ok(Kept(bytes));
     }
-    let Some(bytes) = from.read(path).await?.filter(is_good) else { return Ok(TransferOutcome::Unavailable) };
+    let Some(bytes) = from.read(path).await?.filter(is_good) else { return Ok(Unavailable) };
     to.write(path, bytes.clone()).await?;
-    Ok(if was_there { TransferOutcome::Repaired(bytes) } else { TransferOutcome::Written(bytes) })
+    Ok(if was_there { Repaired(bytes) } else { Written(bytes) })
 }

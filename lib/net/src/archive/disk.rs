@@ -3,9 +3,9 @@
 use super::backend::{ArchiveBackend, ByteProgress, FileMetadata};
 use super::format::source::ArchiveSource;
 use super::{Error, FILE_BYTES_MAX, UnsuitableLocation};
-use crate::system::files::FileReadPermission;
+use crate::system::files::{self, FileReadPermission};
+use crate::system::page_cache;
 use crate::system::volume::Mount;
-use crate::system::{files, page_cache};
 use crate::time::unix_ms;
 use bytes::Bytes;
 use rustix::io::Errno;
@@ -67,7 +67,7 @@ impl DiskBackend {
     fn check_plugged_in(&self) -> Result<(), Error> {
         match self.root.metadata() {
             Ok(found) if found.dev() == self.device => Ok(()),
-            _ => Err(Error::UnsuitableLocation { location: self.name(), why: UnsuitableLocation::Unplugged }),
+            _ => Err(Error::unsuitable(self.name(), UnsuitableLocation::Unplugged)),
         }
     }
 
@@ -96,10 +96,8 @@ impl DiskBackend {
                     let is_foreign = entry.file_name().to_string_lossy().starts_with(['.', '@', '$']);
                     folders.extend((!is_foreign).then_some(path));
                 } else if let Some(path) = path.strip_prefix(&self.root).ok().and_then(Path::to_str) {
-                    files.insert(
-                        path.to_owned(),
-                        FileMetadata { bytes: metadata.len(), written_ms: unix_ms(metadata.modified()?) },
-                    );
+                    let written_ms = unix_ms(metadata.modified()?);
+                    files.insert(path.to_owned(), FileMetadata { bytes: metadata.len(), written_ms });
                 }
             }
         }
@@ -134,10 +132,8 @@ impl ArchiveSource for DiskBackend {
             if path.metadata().is_ok_and(|found| !found.is_file()) {
                 return Ok(None);
             }
-            match File::open(path)
-                .inspect(page_cache::drop_page_cache)
-                .and_then(|file| files::read_open_limited(&file, FILE_BYTES_MAX))
-            {
+            let file = File::open(path).inspect(page_cache::drop_page_cache);
+            match file.and_then(|file| files::read_open_limited(&file, FILE_BYTES_MAX)) {
                 Err(error) if error.kind() == ErrorKind::InvalidData => Ok(None),
                 other => none_if_unreadable(other.map(Bytes::from)),
             }
@@ -172,11 +168,11 @@ impl ArchiveBackend for DiskBackend {
 
     async fn lock_for_writing(&self) -> Result<Option<File>, Error> {
         if self.read("identity").await?.is_some() {
-            return Err(Error::UnsuitableLocation { location: self.name(), why: UnsuitableLocation::DataDirectory });
+            return Err(Error::unsuitable(self.name(), UnsuitableLocation::DataDirectory));
         }
         // A new copy on FAT32 is refused. An existing copy continues for as long as it fits.
         if self.run_on_path("archive", |disk, archive| Ok(is_fat(&disk.root) && !archive.exists())).await? {
-            return Err(Error::UnsuitableLocation { location: self.name(), why: UnsuitableLocation::Fat });
+            return Err(Error::unsuitable(self.name(), UnsuitableLocation::Fat));
         }
         let root = self.run_on_path("", |_, root| File::open(root)).await?;
         *self.lock_written() = Some(WrittenFiles::new());

@@ -9,7 +9,6 @@ use super::{BucketWarning, Error};
 use crate::system::files::FileReadPermission;
 use bytes::Bytes;
 use std::collections::BTreeMap;
-use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -29,7 +28,8 @@ pub fn enclosing_copy_folder(path: &Path) -> Option<PathBuf> {
 }
 
 /// A directory or a bucket. Cheap to clone.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Display)]
+#[display("{name}")]
 pub struct ArchiveLocation {
     name: String,
     pub(super) backend: Arc<dyn ArchiveBackend>,
@@ -140,11 +140,5 @@ impl ArchiveSource for ArchiveLocation {
 
     async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
         self.backend.read_verified(path, digest).await
-    }
-}
-
-impl fmt::Display for ArchiveLocation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.name)
     }
 }

@@ -72,7 +72,6 @@ pub enum Error {
         /// The path of the file, the directory or the bucket.
         path: String,
         /// The error from the operating system or the S3 server.
-        #[source]
         source: std::io::Error,
     },
     /// A file does not match the signed lists.
@@ -148,6 +147,12 @@ pub enum Error {
     /// The operating system gave no randomness for the id of a copy.
     #[error("{}", plantao_text::Phrase("client-src-randomness"))]
     Randomness(#[source] getrandom::Error),
+}
+
+impl Error {
+    fn unsuitable(location: impl ToString, why: UnsuitableLocation) -> Self {
+        Self::UnsuitableLocation { location: location.to_string(), why }
+    }
 }
 
 /// Why a location cannot hold a copy.

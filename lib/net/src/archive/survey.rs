@@ -52,7 +52,7 @@ impl SeriesListing {
 /// Whether a restore may read this path of a copy. No accepted path leads outside the copy.
 pub fn is_read_by_a_restore(path: &str) -> bool {
     parse_chunk_path(path).is_some()
-        || path.strip_prefix("chunks/").is_some_and(sums::is_checksum_list_path)
+        || super::chunk_lists::is_list_path(path)
         || split_series_path(path).is_some_and(|(_, within)| belongs_to_series(within))
 }
 

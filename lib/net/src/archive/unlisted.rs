@@ -4,8 +4,7 @@
 //! interrupted run leaves a file without a checksum, never a file that looks damaged. Buckets have the provider's checksums.
 
 use super::format::source::ArchiveSource as _;
-use super::format::sums;
-use super::format::sums::sha256;
+use super::format::sums::{self, sha256};
 use super::location::ArchiveLocation;
 use super::{COPY_ID_FILE, Error, label, reread_schedule};
 use bytes::Bytes;

@@ -4,13 +4,15 @@
 //! The root is constrained to the web app's names. It signs one certificate for each of 30 years and its key is never stored, so
 //! a computer that trusts the root trusts this web app and nothing else.
 
-use super::{Error, KeyUsage, LeafSigner, SubjectName, UncheckedLeaf, date_from_unix, random_serial, rcgen_params};
+use super::{
+    Error, KeyUsage, LeafSigner, SubjectName, UncheckedLeaf, params_valid_between, random_serial, rcgen_params,
+    read_file, write_private, write_public,
+};
 use crate::system::files;
-use crate::system::files::FileReadPermission;
 use crate::transport::{CertificateProperties, unix_seconds};
 use rcgen::{
-    BasicConstraints, CertificateParams, CidrSubnet, DistinguishedName, DnType, GeneralSubtree, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose, NameConstraints, PublicKeyData as _,
+    BasicConstraints, CertificateParams, CidrSubnet, DnType, GeneralSubtree, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    NameConstraints, PublicKeyData as _,
 };
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -42,26 +44,16 @@ impl BrowserCertificates {
     /// Reads `browser.json`, or creates it and `raiz.crt`. A name that the stored root lacks causes a new root.
     pub fn open(directory: &Path, names: &[SubjectName], now: SystemTime) -> Result<Self, Error> {
         let (file, root) = (directory.join(STORE_FILE), directory.join(ROOT_FILE));
-        let stored = file
-            .exists()
-            .then(|| files::read_limited(&file, FILE_BYTES_MAX))
-            .transpose()
-            .map_err(Error::read(&file))?;
-        let stored = stored.and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok());
-        if let Some(stored) = stored.filter(|stored| names.iter().all(|name| stored.names.contains(&name.to_string())))
+        if file.exists()
+            && let Ok(stored) = serde_json::from_slice::<Self>(&read_file(&file, FILE_BYTES_MAX)?)
+            && names.iter().all(|name| stored.names.contains(&name.to_string()))
         {
             return Ok(stored);
         }
         let created = Self::create(names, unix_seconds(now))?;
         files::create_directory(directory).map_err(Error::write(directory))?;
-        files::write_atomically(&root, created.root_pem.as_bytes(), FileReadPermission::Everybody)
-            .map_err(Error::write(&root))?;
-        files::write_atomically(
-            &file,
-            &serde_json::to_vec(&created).expect("it holds only texts and a number"),
-            FileReadPermission::Owner,
-        )
-        .map_err(Error::write(&file))?;
+        write_public(&root, created.root_pem.as_bytes())?;
+        write_private(&file, &serde_json::to_vec(&created).expect("it holds only texts and a number"))?;
         Ok(created)
     }
 
@@ -81,7 +73,7 @@ impl BrowserCertificates {
 
     /// SHA-256 of the public key in base 64, as Chromium's `--ignore-certificate-errors-spki-list` takes it.
     pub fn key_pin(&self) -> Result<String, Error> {
-        let key = KeyPair::from_pem(&self.key_pem).map_err(Error::Sign)?.subject_public_key_info();
+        let key = KeyPair::from_pem(&self.key_pem)?.subject_public_key_info();
         Ok(data_encoding::BASE64.encode(&Sha256::digest(key)))
     }
 
@@ -91,24 +83,22 @@ impl BrowserCertificates {
         let names: Vec<SubjectName> =
             names.iter().chain(local.iter().filter(|name| !names.contains(name))).cloned().collect();
         let root = root_params(&names, now)?;
-        let root_key = KeyPair::generate().map_err(Error::Sign)?;
-        let root_pem = root.self_signed(&root_key).map_err(Error::Sign)?.pem();
+        let root_key = KeyPair::generate()?;
+        let root_pem = root.self_signed(&root_key)?.pem();
         let issuer = Issuer::new(root, root_key);
-        let key = KeyPair::generate().map_err(Error::Sign)?;
+        let key = KeyPair::generate()?;
         let years = (0..ROOT_YEARS).map(|year| {
-            let not_before = now + year * YEAR_SECONDS - MARGIN_SECONDS;
-            let not_after = now + (year + 1) * YEAR_SECONDS + MARGIN_SECONDS;
             let leaf = UncheckedLeaf {
                 uris: Vec::new(),
                 names: names.clone(),
-                not_before,
-                not_after,
+                not_before: now + year * YEAR_SECONDS - MARGIN_SECONDS,
+                not_after: now + (year + 1) * YEAR_SECONDS + MARGIN_SECONDS,
                 usages: vec![KeyUsage::Server],
                 signer: LeafSigner::Root,
             };
             let mut params = rcgen_params(&leaf, &CertificateProperties::default(), &random_serial()?)?;
             params.distinguished_name.push(DnType::OrganizationName, "Plantao");
-            Ok(params.signed_by(&key, &issuer).map_err(Error::Sign)?.pem())
+            Ok(params.signed_by(&key, &issuer)?.pem())
         });
         Ok(Self {
             years: years.collect::<Result<_, Error>>()?,
@@ -125,14 +115,11 @@ fn root_params(names: &[SubjectName], now: i64) -> Result<CertificateParams, Err
         SubjectName::Dns(name) => GeneralSubtree::DnsName(name.clone()),
         SubjectName::Ip(address) => GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(*address, 128)),
     });
-    let mut params = CertificateParams::default();
+    let mut params = params_valid_between(now - MARGIN_SECONDS, now + ROOT_YEARS * YEAR_SECONDS + MARGIN_SECONDS)?;
     params.name_constraints =
         Some(NameConstraints { permitted_subtrees: permitted.collect(), excluded_subtrees: Vec::new() });
-    (params.not_before, params.not_after) =
-        (date_from_unix(now - MARGIN_SECONDS)?, date_from_unix(now + ROOT_YEARS * YEAR_SECONDS + MARGIN_SECONDS)?);
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
-    params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, format!("Plantao {:.40} {now}", names[0].to_string()));
     Ok(params)
 }

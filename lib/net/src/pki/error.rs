@@ -13,7 +13,6 @@ pub enum Error {
         /// The file that could not be read.
         path: PathBuf,
         /// The error from the operating system.
-        #[source]
         source: io::Error,
     },
     /// A file or directory could not be written.
@@ -22,7 +21,6 @@ pub enum Error {
         /// The file or directory that could not be written.
         path: PathBuf,
         /// The error from the operating system.
-        #[source]
         source: io::Error,
     },
     /// A file already exists. Only a renewal overwrites files.
@@ -48,7 +46,7 @@ pub enum Error {
     IndexFull,
     /// rcgen failed to create a key or a signature.
     #[error("{}", Phrase("client-pki-sign"))]
-    Sign(#[source] rcgen::Error),
+    Sign(#[from] rcgen::Error),
     /// The operating system gave no random bytes.
     #[error("{}", Phrase("client-pki-entropy"))]
     Entropy,

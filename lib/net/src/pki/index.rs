@@ -3,11 +3,9 @@
 
 use super::error::Error;
 use super::revocation_reason::RevocationDetails;
+use super::{read_file, write_private};
 use crate::identity::Slug;
-use crate::system::files;
-use crate::system::files::FileReadPermission;
-use crate::transport::Fingerprint;
-use crate::transport::{CertificateProperties, renewal_due};
+use crate::transport::{CertificateProperties, Fingerprint, renewal_due};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
@@ -103,8 +101,7 @@ impl CertificateIndex {
     }
 
     pub(super) fn read(directory: &Path) -> Result<Self, Error> {
-        let path = directory.join(INDEX_FILE);
-        let bytes = files::read_limited(&path, BYTES_MAX).map_err(Error::read(&path))?;
+        let bytes = read_file(&directory.join(INDEX_FILE), BYTES_MAX)?;
         let document: IndexFile = serde_json::from_slice(&bytes).map_err(|_| Error::Index)?;
         if document.version != VERSION {
             return Err(Error::Index);
@@ -138,8 +135,7 @@ impl CertificateIndex {
             issued: self.issued,
         };
         let bytes = serde_json::to_vec_pretty(&document).map_err(|_| Error::Index)?;
-        let path = directory.join(INDEX_FILE);
-        files::write_atomically(&path, &bytes, FileReadPermission::Owner).map_err(Error::write(&path))
+        write_private(&directory.join(INDEX_FILE), &bytes)
     }
 }
 

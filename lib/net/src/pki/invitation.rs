@@ -106,11 +106,11 @@ impl FromStr for NodeInvitation {
 /// Creates credentials for a node without an id, with a key derived from `seed`. Only a node that pinned the key accepts them.
 fn self_signed(seed: &[u8; 32], cluster: &str, name: &str) -> Result<Credentials, Error> {
     let der = PrivatePkcs8KeyDer::from([PKCS8_HEAD.as_slice(), seed].concat());
-    let key = KeyPair::from_pkcs8_der_and_sign_algo(&der, &PKCS_ED25519).map_err(Error::Sign)?;
+    let key = KeyPair::from_pkcs8_der_and_sign_algo(&der, &PKCS_ED25519)?;
     let mut params = CertificateParams::default();
     let uri = format!("spiffe://{cluster}/node/new/{name}");
-    params.subject_alt_names.push(SanType::URI(uri.try_into().map_err(Error::Sign)?));
-    let certificate = params.self_signed(&key).map_err(Error::Sign)?;
+    params.subject_alt_names.push(SanType::URI(uri.try_into()?));
+    let certificate = params.self_signed(&key)?;
     Credentials::self_signed(certificate.der().clone(), der.into()).ok_or(Error::Invitation)
 }
 

@@ -6,6 +6,7 @@
 //! -----END PLANTAO JOIN REQUEST-----
 //! ```
 
+use crate::system::files::{FileReadPermission, write_atomically};
 use data_encoding::BASE64;
 use plantao_proto::admin::v1::Applicant;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
@@ -27,11 +28,7 @@ pub trait JoinFile: Message + Default {
 
     /// Writes the file durably, or leaves the former one.
     fn save(&self, path: &std::path::Path) -> std::io::Result<()> {
-        crate::system::files::write_atomically(
-            path,
-            self.to_text().as_bytes(),
-            crate::system::files::FileReadPermission::Everybody,
-        )
+        write_atomically(path, self.to_text().as_bytes(), FileReadPermission::Everybody)
     }
 
     /// Reads a file, and ignores any text around the message. Returns `None` if there is no whole message.

@@ -11,7 +11,7 @@ use std::time::Duration;
 use zeroize::Zeroizing;
 
 /// A subject alternative name of a server, besides its identity. Plantão ignores these names; other gRPC tools check them.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, derive_more::Display)]
 pub enum SubjectName {
     /// A host name: labels of `[a-z0-9-]`, 1 to 63 characters each, 253 in all.
     Dns(String),
@@ -33,15 +33,6 @@ impl FromStr for SubjectName {
                 && label.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
         };
         if text.len() <= 253 && text.split('.').all(label) { Ok(Self::Dns(text.to_owned())) } else { Err(Error::Name) }
-    }
-}
-
-impl fmt::Display for SubjectName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Dns(name) => f.write_str(name),
-            Self::Ip(address) => write!(f, "{address}"),
-        }
     }
 }
 
@@ -79,20 +70,17 @@ impl LeafSpec {
     #[must_use]
     pub fn for_web_app(cluster: &Slug, node: u64) -> Self {
         let name = format!("node-{node}").parse().expect("letters, a hyphen and digits are a slug");
-        let identity =
-            Identity::Unit { cluster: cluster.clone(), unit: IdentityScope::Cluster, kind: ClientRole::Web, name };
-        Self { identity, names: Vec::new(), terms: CertificateTerms::leased() }
+        Self::leased(cluster, ClientRole::Web, name)
     }
 
     /// Describes the certificate of an operator's computer. `plantaod setup` names it after the first node.
     #[must_use]
     pub fn for_operator(cluster: &Slug, name: &Slug) -> Self {
-        let identity = Identity::Unit {
-            cluster: cluster.clone(),
-            unit: IdentityScope::Cluster,
-            kind: ClientRole::Operator,
-            name: name.clone(),
-        };
+        Self::leased(cluster, ClientRole::Operator, name.clone())
+    }
+
+    fn leased(cluster: &Slug, kind: ClientRole, name: Slug) -> Self {
+        let identity = Identity::Unit { cluster: cluster.clone(), unit: IdentityScope::Cluster, kind, name };
         Self { identity, names: Vec::new(), terms: CertificateTerms::leased() }
     }
 

@@ -54,10 +54,9 @@ pub use root_follower::{TlsFileUpdateError, WebAppTlsUpdater};
 pub use succession::FormerCa;
 
 use crate::identity::Slug;
-use crate::system::files;
-use crate::system::files::FileReadPermission;
+use crate::system::files::{self, FileReadPermission};
 use crate::transport::marks::{CertificateProperties, DESCRIPTION_OID};
-use crate::transport::{Fingerprint, Leaf, unix_seconds};
+use crate::transport::{CredentialsPaths, Fingerprint, Leaf, unix_seconds};
 use data_encoding::HEXLOWER;
 use index::CertificateIndex;
 use rcgen::string::Ia5String;
@@ -74,6 +73,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 use time::OffsetDateTime;
 use zeroize::Zeroizing;
+
+type Result<T, E = Error> = std::result::Result<T, E>;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -120,7 +121,7 @@ impl CertificateAuthority {
     ///
     /// # Errors
     /// [`Error::AlreadyExists`] if the directory already holds a CA. A root is never overwritten.
-    pub fn create(cluster: &Slug, directory: &Path, now: SystemTime) -> Result<Self, Error> {
+    pub fn create(cluster: &Slug, directory: &Path, now: SystemTime) -> Result<Self> {
         Self::create_with_passphrase(cluster, directory, None, now)
     }
 
@@ -130,13 +131,8 @@ impl CertificateAuthority {
         directory: &Path,
         passphrase: Option<Passphrase>,
         now: SystemTime,
-    ) -> Result<Self, Error> {
-        files::create_directory(directory).map_err(Error::write(directory))?;
-        let _lock = lock_ca_directory(directory)?;
-        let index = directory.join(index::INDEX_FILE);
-        if index.try_exists().map_err(Error::read(&index))? {
-            return Err(Error::AlreadyExists { path: index });
-        }
+    ) -> Result<Self> {
+        let _lock = lock_new_ca_directory(directory)?;
         let root = make_root(cluster, directory, passphrase.as_ref(), now)?;
         write_bundle(directory, root.pem.as_bytes())?;
         CertificateIndex::new(cluster, root.fingerprint).write(directory)?;
@@ -144,18 +140,16 @@ impl CertificateAuthority {
     }
 
     /// Opens the CA in `directory`.
-    pub fn open(directory: &Path) -> Result<Self, Error> {
+    pub fn open(directory: &Path) -> Result<Self> {
         Self::open_with_passphrase(directory, None)
     }
 
     /// Like [`Self::open`]. A protected CA can list certificates without its passphrase, but needs the passphrase to sign.
-    pub fn open_with_passphrase(directory: &Path, passphrase: Option<Passphrase>) -> Result<Self, Error> {
+    pub fn open_with_passphrase(directory: &Path, passphrase: Option<Passphrase>) -> Result<Self> {
         let index = CertificateIndex::read(directory)?;
         let bundle = read_bundle(directory)?;
-        let current = parse_root_bundle(&bundle)?
-            .into_iter()
-            .find(|root| Fingerprint::of_der(root) == index.root)
-            .ok_or(Error::RootMissing)?;
+        let mut roots = parse_root_bundle(&bundle)?.into_iter();
+        let current = roots.find(|root| Fingerprint::of_der(root) == index.root).ok_or(Error::RootMissing)?;
         let (_, parsed) = x509_parser::parse_x509_certificate(&current).map_err(|_| Error::RootMissing)?;
         let root_not_after = parsed.validity().not_after.timestamp();
         let issuer = match load_signing_root(directory, &current, passphrase.as_ref()) {
@@ -165,11 +159,10 @@ impl CertificateAuthority {
             }
             loaded => loaded?,
         };
-        let roots_pem = String::from_utf8(bundle).map_err(|_| Error::Bundle)?;
         Ok(Self {
             directory: directory.to_owned(),
             cluster: index.cluster,
-            roots_pem,
+            roots_pem: String::from_utf8(bundle).map_err(|_| Error::Bundle)?,
             issuer,
             root: index.root,
             next_root: index.next_root,
@@ -184,8 +177,18 @@ impl CertificateAuthority {
         self.issuer.is_none() || self.passphrase.is_some()
     }
 
-    fn issuer(&self) -> Result<&Issuer<'static, KeyPair>, Error> {
+    fn issuer(&self) -> Result<&Issuer<'static, KeyPair>> {
         self.issuer.as_ref().ok_or(Error::Locked)
+    }
+
+    /// Locks out other writers until the file is dropped, and reads the index.
+    fn lock_index(&self) -> Result<(File, CertificateIndex)> {
+        Ok((lock_ca_directory(&self.directory)?, CertificateIndex::read(&self.directory)?))
+    }
+
+    fn reopen(&mut self) -> Result<()> {
+        *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
+        Ok(())
     }
 
     /// Returns the CA's directory.
@@ -216,41 +219,32 @@ impl CertificateAuthority {
 
     /// Issues a leaf and writes `<name>.crt`, `<name>.key` and `ca.crt` into `into`, synced. The index is written before the key,
     /// so that no certificate exists that the index does not list.
-    pub fn issue(&self, request: &LeafSpec, into: &Path, name: &Slug, now: SystemTime) -> Result<IssuedLeaf, Error> {
+    pub fn issue(&self, request: &LeafSpec, into: &Path, name: &Slug, now: SystemTime) -> Result<IssuedLeaf> {
         self.prepare_leaf(request, into, name, now)?.write()
     }
 
     /// As [`Self::issue`], but the caller writes the files.
-    pub fn prepare_leaf(
-        &self,
-        request: &LeafSpec,
-        into: &Path,
-        name: &Slug,
-        now: SystemTime,
-    ) -> Result<PreparedLeaf, Error> {
+    pub fn prepare_leaf(&self, request: &LeafSpec, into: &Path, name: &Slug, now: SystemTime) -> Result<PreparedLeaf> {
         check_file_name(name)?;
-        let key = into.join(format!("{name}.key"));
-        if key.try_exists().map_err(Error::read(&key))? {
-            return Err(Error::AlreadyExists { path: key });
-        }
+        check_absent(into.join(format!("{name}.key")))?;
         self.prepare_replacement_leaf(request, into, name, now)
     }
 
     /// Prepares a new key and a leased certificate for an operator, to replace the files of that name in `directory`.
-    pub fn prepare_operator_leaf(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<PreparedLeaf, Error> {
+    pub fn prepare_operator_leaf(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<PreparedLeaf> {
         check_file_name(name)?;
         self.prepare_replacement_leaf(&LeafSpec::for_operator(self.cluster(), name), directory, name, now)
     }
 
     /// Returns every issued certificate, oldest first, except those that expired long ago.
-    pub fn issued_certificates(&self) -> Result<Vec<IssuedCertificate>, Error> {
+    pub fn issued_certificates(&self) -> Result<Vec<IssuedCertificate>> {
         Ok(CertificateIndex::read(&self.directory)?.issued)
     }
 
     /// Replaces `<name>.crt` and `<name>.key` in `directory` with a leaf of the same identity, names and lifetime, and a new key.
     /// The key is replaced first. A reader that finds the new key beside the old certificate detects the mismatch, keeps its
     /// credentials and retries. After a crash between the two files, renew again with [`RenewWhen::Now`].
-    pub fn renew(&self, directory: &Path, name: &Slug, when: RenewWhen, now: SystemTime) -> Result<Renewal, Error> {
+    pub fn renew(&self, directory: &Path, name: &Slug, when: RenewWhen, now: SystemTime) -> Result<Renewal> {
         Ok(match self.prepare_renewal(directory, name, when, now)? {
             Renewal::Renewed(leaf) => Renewal::Renewed(leaf.write()?),
             Renewal::NotDue { due_at } => Renewal::NotDue { due_at },
@@ -264,17 +258,15 @@ impl CertificateAuthority {
         name: &Slug,
         when: RenewWhen,
         now: SystemTime,
-    ) -> Result<Renewal<PreparedLeaf>, Error> {
+    ) -> Result<Renewal<PreparedLeaf>> {
         check_file_name(name)?;
         let path = directory.join(format!("{name}.crt"));
-        let pem = files::read_limited(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
+        let pem = read_file(&path, BUNDLE_BYTES_MAX)?;
         let der = CertificateDer::from_pem_slice(&pem).map_err(|_| Error::NotACertificate { path: path.clone() })?;
         let leaf = Leaf::from_der(&der).map_err(|_| Error::NotACertificate { path })?;
-        let record = self
-            .issued_certificates()?
-            .into_iter()
-            .find(|record| record.fingerprint == leaf.fingerprint.to_string())
-            .ok_or(Error::NotIssuedHere)?;
+        let fingerprint = leaf.fingerprint.to_string();
+        let mut issued = self.issued_certificates()?.into_iter();
+        let record = issued.find(|record| record.fingerprint == fingerprint).ok_or(Error::NotIssuedHere)?;
         let due_at = leaf.renewal_due();
         if when == RenewWhen::Due && unix_seconds(now) < due_at {
             return Ok(Renewal::NotDue { due_at });
@@ -284,85 +276,69 @@ impl CertificateAuthority {
 
     /// Creates a new root and adds it to the bundle. The old root keeps signing until [`Self::activate_pending_root`], because peers
     /// without the new bundle would refuse the new root's certificates. Does nothing if a new root is already pending.
-    pub fn add_root(&mut self, now: SystemTime) -> Result<Fingerprint, Error> {
+    pub fn add_root(&mut self, now: SystemTime) -> Result<Fingerprint> {
         self.issuer()?;
-        let _lock = lock_ca_directory(&self.directory)?;
-        let mut index = CertificateIndex::read(&self.directory)?;
+        let (_lock, mut index) = self.lock_index()?;
         if let Some(waiting) = index.next_root {
             return Ok(waiting);
         }
         let root = make_root(&self.cluster, &self.directory, self.passphrase.as_ref(), now)?;
         let old = read_bundle(&self.directory)?;
-        let pem = [old.as_slice(), root.pem.as_bytes()].concat();
-        write_bundle(&self.directory, &pem)?;
+        write_bundle(&self.directory, &[old.as_slice(), root.pem.as_bytes()].concat())?;
         index.next_root = Some(root.fingerprint);
         index.write(&self.directory)?;
-        *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
+        self.reopen()?;
         Ok(root.fingerprint)
     }
 
     /// Makes the pending root the signing root, and puts it first in the bundle. Old roots stay trusted until they are retired.
     /// Returns whether a root was pending.
-    pub fn activate_pending_root(&mut self) -> Result<bool, Error> {
-        let _lock = lock_ca_directory(&self.directory)?;
-        let mut index = CertificateIndex::read(&self.directory)?;
-        let Some(root) = index.next_root.take() else {
-            return Ok(false);
-        };
+    pub fn activate_pending_root(&mut self) -> Result<bool> {
+        let (_lock, mut index) = self.lock_index()?;
+        let Some(root) = index.next_root.take() else { return Ok(false) };
         let old = read_bundle(&self.directory)?;
-        let is_new =
-            |block: &Vec<u8>| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of_der(&der) == root);
-        let (first, rest): (Vec<_>, Vec<_>) = pem_blocks(&old).partition(is_new);
+        let (first, rest): (Vec<_>, Vec<_>) = pem_blocks(&old).partition(|block| is_root(block, root));
         if first.is_empty() {
             return Err(Error::RootMissing);
         }
-        let pem = first.into_iter().chain(rest).collect::<Vec<_>>().concat();
-        write_bundle(&self.directory, &pem)?;
+        write_bundle(&self.directory, &[first.concat(), rest.concat()].concat())?;
         index.root = root;
         index.write(&self.directory)?;
-        *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
+        self.reopen()?;
         Ok(true)
     }
 
     /// Adds a root and switches to it at once. The cluster must load the new bundle before it sees the new root's certificates.
-    pub fn rotate_root(&mut self, now: SystemTime) -> Result<(), Error> {
+    pub fn rotate_root(&mut self, now: SystemTime) -> Result<()> {
         self.add_root(now)?;
-        self.activate_pending_root()?;
-        Ok(())
+        self.activate_pending_root().map(drop)
     }
 
     /// Removes all but the current root from the bundle, so that readers of the new bundle refuse leaves under older roots. The
     /// old keys stay in the directory until an operator destroys them.
-    pub fn retire_old_roots(&mut self) -> Result<(), Error> {
-        let _lock = lock_ca_directory(&self.directory)?;
-        let index = CertificateIndex::read(&self.directory)?;
+    pub fn retire_old_roots(&mut self) -> Result<()> {
+        let (_lock, index) = self.lock_index()?;
         let old = read_bundle(&self.directory)?;
-        let current = pem_blocks(&old)
-            .find(|block| {
-                CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of_der(&der) == index.root)
-            })
-            .ok_or(Error::RootMissing)?;
+        let current = pem_blocks(&old).find(|block| is_root(block, index.root)).ok_or(Error::RootMissing)?;
         write_bundle(&self.directory, &current)?;
-        *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
-        Ok(())
+        self.reopen()
     }
 
     /// Signs a leaf exactly as described, without checks, index entry or files. Tests of refusals use this for certificates that
     /// [`CertificateAuthority::issue`] would never make.
     #[doc(hidden)]
-    pub fn sign_unchecked(&self, leaf: &UncheckedLeaf) -> Result<SignedLeaf, Error> {
+    pub fn sign_unchecked(&self, leaf: &UncheckedLeaf) -> Result<SignedLeaf> {
         self.sign(leaf, &CertificateProperties::default())
     }
 
-    fn sign(&self, leaf: &UncheckedLeaf, marks: &CertificateProperties) -> Result<SignedLeaf, Error> {
+    fn sign(&self, leaf: &UncheckedLeaf, marks: &CertificateProperties) -> Result<SignedLeaf> {
         let serial = random_serial()?;
         let params = rcgen_params(leaf, marks, &serial)?;
-        let key = KeyPair::generate().map_err(Error::Sign)?;
+        let key = KeyPair::generate()?;
         let certificate = match leaf.signer {
-            LeafSigner::Root => params.signed_by(&key, self.issuer()?),
-            LeafSigner::Itself => params.self_signed(&key),
-        }
-        .map_err(Error::Sign)?;
+            LeafSigner::Root => params.signed_by(&key, self.issuer()?)?,
+            LeafSigner::Itself => params.self_signed(&key)?,
+        };
         Ok(SignedLeaf {
             certificate_pem: certificate.pem(),
             key_pem: Zeroizing::new(key.serialize_pem()),
@@ -377,18 +353,14 @@ impl CertificateAuthority {
         into: &Path,
         name: &Slug,
         now: SystemTime,
-    ) -> Result<PreparedLeaf, Error> {
+    ) -> Result<PreparedLeaf> {
         let leaf = self.describe_leaf(request, now)?;
         let signed = self.sign(&leaf, &request.terms.marks)?;
         let record = self.index_entry(request, &leaf, signed.serial.clone(), signed.fingerprint);
         files::create_directory(into).map_err(Error::write(into))?;
         self.add_to_index(&record, now)?;
-        let issued = IssuedLeaf {
-            record,
-            certificate: into.join(format!("{name}.crt")),
-            key: into.join(format!("{name}.key")),
-            roots: into.join(BUNDLE_FILE),
-        };
+        let CredentialsPaths { certificate, key, roots } = CredentialsPaths::in_directory(into, name.as_str());
+        let issued = IssuedLeaf { record, certificate, key, roots };
         let SignedLeaf { key_pem, certificate_pem, .. } = signed;
         Ok(PreparedLeaf { issued, roots_pem: self.roots_pem.clone(), key_pem: Some(key_pem), certificate_pem })
     }
@@ -414,14 +386,13 @@ impl CertificateAuthority {
     }
 
     /// Adds the certificate to the index. This must happen before the certificate is handed out.
-    fn add_to_index(&self, record: &IssuedCertificate, now: SystemTime) -> Result<(), Error> {
-        let _lock = lock_ca_directory(&self.directory)?;
-        let mut index = CertificateIndex::read(&self.directory)?;
+    fn add_to_index(&self, record: &IssuedCertificate, now: SystemTime) -> Result<()> {
+        let (_lock, mut index) = self.lock_index()?;
         index.add_certificate(record.clone(), unix_seconds(now))?;
         index.write(&self.directory)
     }
 
-    fn describe_leaf(&self, request: &LeafSpec, now: SystemTime) -> Result<UncheckedLeaf, Error> {
+    fn describe_leaf(&self, request: &LeafSpec, now: SystemTime) -> Result<UncheckedLeaf> {
         let node = request.identity.is_node();
         if *request.identity.cluster() != self.cluster {
             return Err(Error::OtherCluster);
@@ -456,19 +427,12 @@ impl CertificateAuthority {
 }
 
 /// Converts a leaf's description to rcgen's parameters.
-fn rcgen_params(
-    leaf: &UncheckedLeaf,
-    marks: &CertificateProperties,
-    serial: &[u8],
-) -> Result<CertificateParams, Error> {
-    let mut params = CertificateParams::default();
+fn rcgen_params(leaf: &UncheckedLeaf, marks: &CertificateProperties, serial: &[u8]) -> Result<CertificateParams> {
+    let mut params = params_valid_between(leaf.not_before, leaf.not_after)?;
     params.serial_number = Some(SerialNumber::from_slice(serial));
-    params.not_before = date_from_unix(leaf.not_before)?;
-    params.not_after = date_from_unix(leaf.not_after)?;
     params.is_ca = IsCa::ExplicitNoCa;
     params.use_authority_key_identifier_extension = true;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-    params.distinguished_name = DistinguishedName::new();
     if let Some(last) = leaf.uris.first().and_then(|uri| uri.rsplit('/').next()) {
         params.distinguished_name.push(DnType::CommonName, last);
     }
@@ -482,33 +446,68 @@ fn rcgen_params(
         });
     }
     for uri in &leaf.uris {
-        params.subject_alt_names.push(SanType::URI(Ia5String::try_from(uri.as_str()).map_err(Error::Sign)?));
+        params.subject_alt_names.push(SanType::URI(Ia5String::try_from(uri.as_str())?));
     }
     for name in &leaf.names {
         params.subject_alt_names.push(match name {
-            SubjectName::Dns(name) => SanType::DnsName(Ia5String::try_from(name.as_str()).map_err(Error::Sign)?),
+            SubjectName::Dns(name) => SanType::DnsName(Ia5String::try_from(name.as_str())?),
             SubjectName::Ip(address) => SanType::IpAddress(*address),
         });
     }
     Ok(params)
 }
 
+/// Returns the parameters of a certificate with this validity period and an empty subject.
+fn params_valid_between(not_before: i64, not_after: i64) -> Result<CertificateParams> {
+    let mut params = CertificateParams::default();
+    params.not_before = date_from_unix(not_before)?;
+    params.not_after = date_from_unix(not_after)?;
+    params.distinguished_name = DistinguishedName::new();
+    Ok(params)
+}
+
 /// Refuses file names that would overwrite the bundle `ca.crt` or a root key `root-….key`.
-pub fn check_file_name(name: &Slug) -> Result<(), Error> {
+pub fn check_file_name(name: &Slug) -> Result<()> {
     if name.as_str() == "ca" || name.as_str().starts_with("root-") { Err(Error::ReservedName) } else { Ok(()) }
 }
 
-fn read_bundle(directory: &Path) -> Result<Vec<u8>, Error> {
-    let path = directory.join(BUNDLE_FILE);
-    files::read_limited(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))
+fn is_root(pem_block: &[u8], root: Fingerprint) -> bool {
+    CertificateDer::from_pem_slice(pem_block).is_ok_and(|der| Fingerprint::of_der(&der) == root)
 }
 
-fn write_bundle(directory: &Path, pem: &[u8]) -> Result<(), Error> {
-    let path = directory.join(BUNDLE_FILE);
-    files::write_atomically(&path, pem, FileReadPermission::Everybody).map_err(Error::write(&path))
+fn read_bundle(directory: &Path) -> Result<Vec<u8>> {
+    read_file(&directory.join(BUNDLE_FILE), BUNDLE_BYTES_MAX)
 }
 
-fn lock_ca_directory(directory: &Path) -> Result<File, Error> {
+fn write_bundle(directory: &Path, pem: &[u8]) -> Result<()> {
+    write_public(&directory.join(BUNDLE_FILE), pem)
+}
+
+fn read_file(path: &Path, bytes_max: u64) -> Result<Vec<u8>> {
+    files::read_limited(path, bytes_max).map_err(Error::read(path))
+}
+
+fn write_public(path: &Path, bytes: &[u8]) -> Result<()> {
+    files::write_atomically(path, bytes, FileReadPermission::Everybody).map_err(Error::write(path))
+}
+
+fn write_private(path: &Path, bytes: &[u8]) -> Result<()> {
+    files::write_atomically(path, bytes, FileReadPermission::Owner).map_err(Error::write(path))
+}
+
+fn check_absent(path: PathBuf) -> Result<()> {
+    if path.try_exists().map_err(Error::read(&path))? { Err(Error::AlreadyExists { path }) } else { Ok(()) }
+}
+
+/// Creates and locks the directory of a new CA. Refuses a directory that already holds a CA.
+fn lock_new_ca_directory(directory: &Path) -> Result<File> {
+    files::create_directory(directory).map_err(Error::write(directory))?;
+    let lock = lock_ca_directory(directory)?;
+    check_absent(directory.join(index::INDEX_FILE))?;
+    Ok(lock)
+}
+
+fn lock_ca_directory(directory: &Path) -> Result<File> {
     let path = directory.join(LOCK_FILE);
     let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(Error::write(&path))?;
     file.lock().map_err(Error::write(&path))?;
@@ -516,7 +515,7 @@ fn lock_ca_directory(directory: &Path) -> Result<File, Error> {
 }
 
 /// Returns a serial number with 126 random bits. The two fixed bits keep it positive and its first byte nonzero.
-fn random_serial() -> Result<[u8; 16], Error> {
+fn random_serial() -> Result<[u8; 16]> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|_| Error::Entropy)?;
     bytes[0] = (bytes[0] & 0x7f) | 0x40;
@@ -527,7 +526,7 @@ fn whole_seconds(duration: Duration) -> i64 {
     i64::try_from(duration.as_secs()).unwrap_or(i64::MAX)
 }
 
-fn date_from_unix(unix_seconds: i64) -> Result<OffsetDateTime, Error> {
+fn date_from_unix(unix_seconds: i64) -> Result<OffsetDateTime> {
     OffsetDateTime::from_unix_timestamp(unix_seconds).map_err(|_| Error::Date)
 }
 

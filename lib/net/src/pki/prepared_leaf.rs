@@ -1,8 +1,6 @@
 //! The files of a leaf, between signing and writing.
 
-use super::{Error, IssuedCertificate, IssuedLeaf};
-use crate::system::files;
-use crate::system::files::FileReadPermission;
+use super::{Error, IssuedCertificate, IssuedLeaf, write_private, write_public};
 use zeroize::Zeroizing;
 
 /// A signed leaf whose files are not written yet. A leased leaf must not replace a working one before the cluster admits it.
@@ -23,14 +21,11 @@ impl PreparedLeaf {
 
     /// Writes roots, key and certificate, in this order.
     pub fn write(self) -> Result<IssuedLeaf, Error> {
-        let write = |path, pem: &str, readers| {
-            files::write_atomically(path, pem.as_bytes(), readers).map_err(Error::write(path))
-        };
-        write(&self.issued.roots, &self.roots_pem, FileReadPermission::Everybody)?;
+        write_public(&self.issued.roots, self.roots_pem.as_bytes())?;
         if let Some(key_pem) = &self.key_pem {
-            write(&self.issued.key, key_pem, FileReadPermission::Owner)?;
+            write_private(&self.issued.key, key_pem.as_bytes())?;
         }
-        write(&self.issued.certificate, &self.certificate_pem, FileReadPermission::Everybody)?;
+        write_public(&self.issued.certificate, self.certificate_pem.as_bytes())?;
         Ok(self.issued)
     }
 }

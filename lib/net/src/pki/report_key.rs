@@ -1,9 +1,8 @@
 //! Keys that sign reports: Ed25519, so that `openssl` alone verifies them. They have nothing to do with certificates and
 //! open no connection.
 
-use super::Error;
+use super::{Error, read_file, write_private, write_public};
 use crate::system::files;
-use crate::system::files::FileReadPermission;
 use rcgen::{KeyPair, PKCS_ED25519, SigningKey};
 use std::fmt;
 use std::os::unix::fs::PermissionsExt;
@@ -28,21 +27,15 @@ impl ReportKey {
     /// # Errors
     /// One of the files exists already, or cannot be written.
     pub fn create(path: &Path) -> Result<(Self, PathBuf), Error> {
-        let mut public = path.as_os_str().to_owned();
-        public.push(".pub");
-        let public = PathBuf::from(public);
-        for taken in [path, &public] {
-            if taken.symlink_metadata().is_ok() {
-                return Err(Error::AlreadyExists { path: taken.to_owned() });
-            }
+        let public = files::with_suffix(path, ".pub");
+        if let Some(taken) = [path, &public].into_iter().find(|path| path.symlink_metadata().is_ok()) {
+            return Err(Error::AlreadyExists { path: taken.to_owned() });
         }
-        let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::Sign)?;
+        let key = KeyPair::generate_for(&PKCS_ED25519)?;
         let text = Zeroizing::new(key.serialize_pem());
-        files::write_atomically(path, text.as_bytes(), FileReadPermission::Owner).map_err(Error::write(path))?;
-        let report_key = Self(key);
-        files::write_atomically(&public, report_key.public_pem().as_bytes(), FileReadPermission::Everybody)
-            .map_err(Error::write(&public))?;
-        Ok((report_key, public))
+        write_private(path, text.as_bytes())?;
+        write_public(&public, key.public_key_pem().as_bytes())?;
+        Ok((Self(key), public))
     }
 
     /// Reads a key; `openssl genpkey -algorithm ed25519` makes such files too.
@@ -54,7 +47,7 @@ impl ReportKey {
         if mode & 0o077 != 0 {
             return Err(Error::KeyReadable { path: path.to_owned() });
         }
-        let bytes = Zeroizing::new(files::read_limited(path, KEY_BYTES_MAX).map_err(Error::read(path))?);
+        let bytes = Zeroizing::new(read_file(path, KEY_BYTES_MAX)?);
         let text = std::str::from_utf8(&bytes).map_err(|_| Error::ReportKey { path: path.to_owned() })?;
         let key = KeyPair::from_pem(text).ok().filter(|key| key.algorithm() == &PKCS_ED25519);
         key.map(Self).ok_or_else(|| Error::ReportKey { path: path.to_owned() })
@@ -94,7 +87,7 @@ mod tests {
         let other = home.path().join("other.key");
         let ecdsa = KeyPair::generate().unwrap().serialize_pem();
         for bad in [ecdsa.as_str(), "", "-----BEGIN PRIVATE KEY-----", "\u{fe}"] {
-            files::write_atomically(&other, bad.as_bytes(), FileReadPermission::Owner).unwrap();
+            write_private(&other, bad.as_bytes()).unwrap();
             assert!(matches!(ReportKey::read(&other), Err(Error::ReportKey { .. })), "{bad:?}");
         }
     }

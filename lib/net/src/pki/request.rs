@@ -1,19 +1,15 @@
 //! Certificate requests (PKCS #10) and the CA's answers to them. The private key never leaves the computer that
 //! made it. The request carries the public key and proves that the requester has the private one.
 
-use super::IssuedLeaf;
 use super::index::IssuedCertificate;
 use super::{
-    BUNDLE_BYTES_MAX, CertificateAuthority, CertificateTerms, Error, LeafSpec, PreparedLeaf, SubjectName,
-    random_serial, rcgen_params,
+    BUNDLE_BYTES_MAX, CertificateAuthority, CertificateTerms, Error, IssuedLeaf, LeafSpec, PreparedLeaf, Result,
+    SubjectName, random_serial, rcgen_params,
 };
-use crate::identity::Identity;
-use crate::identity::Slug;
+use crate::identity::{Identity, Slug};
 use crate::system::files;
-use crate::transport::CredentialsPaths;
-use crate::transport::{Credentials, Fingerprint, Leaf, unix_seconds};
+use crate::transport::{Credentials, CredentialsPaths, Fingerprint, Leaf, unix_seconds};
 use data_encoding::HEXLOWER;
-use rcgen::string::Ia5String;
 use rcgen::{
     CertificateParams, CertificateSigningRequestParams, DistinguishedName, KeyPair, PublicKeyData as _, SanType,
 };
@@ -48,24 +44,22 @@ impl KeyWithCsr {
     ///
     /// # Errors
     /// The system gives no randomness.
-    pub fn new(identity: Option<&Identity>) -> Result<Self, Error> {
-        Self::from_key_pair(&KeyPair::generate().map_err(Error::Sign)?, identity)
+    pub fn new(identity: Option<&Identity>) -> Result<Self> {
+        Self::from_key_pair(&KeyPair::generate()?, identity)
     }
 
     /// Creates a certificate request for an existing key.
-    pub(super) fn for_existing_key(key_pem: &str) -> Result<Self, Error> {
-        Self::from_key_pair(&KeyPair::from_pem(key_pem).map_err(Error::Sign)?, None)
+    pub(super) fn for_existing_key(key_pem: &str) -> Result<Self> {
+        Self::from_key_pair(&KeyPair::from_pem(key_pem)?, None)
     }
 
-    fn from_key_pair(key: &KeyPair, identity: Option<&Identity>) -> Result<Self, Error> {
+    fn from_key_pair(key: &KeyPair, identity: Option<&Identity>) -> Result<Self> {
         let mut params = CertificateParams::default();
         params.distinguished_name = DistinguishedName::new();
         if let Some(identity) = identity {
-            let uri = Ia5String::try_from(identity.to_string()).map_err(Error::Sign)?;
-            params.subject_alt_names.push(SanType::URI(uri));
+            params.subject_alt_names.push(SanType::URI(identity.to_string().try_into()?));
         }
-        let request = params.serialize_request(key).map_err(Error::Sign)?;
-        let request_pem = request.pem().map_err(Error::Sign)?;
+        let request_pem = params.serialize_request(key)?.pem()?;
         Ok(Self { key_pem: Zeroizing::new(key.serialize_pem()), request_pem })
     }
 
@@ -128,13 +122,11 @@ pub fn names_in_certificate(certificate_pem: &[u8]) -> Vec<SubjectName> {
 
 impl CertificateAuthority {
     /// Returns the index entry of a certificate that this CA has issued and not revoked.
-    pub fn find_index_entry(&self, certificate_pem: &[u8]) -> Result<Option<IssuedCertificate>, Error> {
+    pub fn find_index_entry(&self, certificate_pem: &[u8]) -> Result<Option<IssuedCertificate>> {
         let Ok(der) = CertificateDer::from_pem_slice(certificate_pem) else { return Ok(None) };
         let fingerprint = Fingerprint::of_der(&der).to_string();
-        Ok(self
-            .issued_certificates()?
-            .into_iter()
-            .find(|record| record.fingerprint == fingerprint && record.revoked.is_none()))
+        let mut issued = self.issued_certificates()?.into_iter();
+        Ok(issued.find(|record| record.fingerprint == fingerprint && record.revoked.is_none()))
     }
 
     /// Returns the certificate `name` in `directory`, if issuing `wanted` again would gain nothing: it has the same content and
@@ -146,7 +138,7 @@ impl CertificateAuthority {
         directory: &Path,
         name: &Slug,
         now: SystemTime,
-    ) -> Result<Option<IssuedLeaf>, Error> {
+    ) -> Result<Option<IssuedLeaf>> {
         let paths = CredentialsPaths::in_directory(directory, name.as_str());
         let read = |path| files::read_limited(path, BUNDLE_BYTES_MAX).unwrap_or_default();
         let pem = read(&paths.certificate);
@@ -166,25 +158,20 @@ impl CertificateAuthority {
     }
 
     /// Issues a certificate for the key in a certificate request. Only `wanted` decides the certificate's content.
-    pub fn sign_request(
-        &self,
-        request_pem: &str,
-        wanted: &LeafSpec,
-        now: SystemTime,
-    ) -> Result<SignedCertificate, Error> {
+    pub fn sign_request(&self, request_pem: &str, wanted: &LeafSpec, now: SystemTime) -> Result<SignedCertificate> {
         let mut csr = parse_csr(request_pem, wanted)?;
         let leaf = self.describe_leaf(wanted, now)?;
         let mut number = random_serial()?;
         number[RANDOM_SERIAL_BYTES..].copy_from_slice(&serial_suffix_bytes(&csr));
         csr.params = rcgen_params(&leaf, &wanted.terms.marks, &number)?;
-        let certificate = csr.signed_by(self.issuer()?).map_err(Error::Sign)?;
+        let certificate = csr.signed_by(self.issuer()?)?;
         let record = self.index_entry(wanted, &leaf, HEXLOWER.encode(&number), Fingerprint::of_der(certificate.der()));
         self.add_to_index(&record, now)?;
         Ok(SignedCertificate { record, certificate_pem: certificate.pem() })
     }
 
     /// Fails if [`Self::sign_request`] would refuse, and issues nothing.
-    pub fn check_request(&self, request_pem: &str, wanted: &LeafSpec, now: SystemTime) -> Result<(), Error> {
+    pub fn check_request(&self, request_pem: &str, wanted: &LeafSpec, now: SystemTime) -> Result<()> {
         parse_csr(request_pem, wanted).and_then(|_| self.describe_leaf(wanted, now)).map(drop)
     }
 
@@ -196,7 +183,7 @@ impl CertificateAuthority {
         into: &Path,
         name: &Slug,
         now: SystemTime,
-    ) -> Result<PreparedLeaf, Error> {
+    ) -> Result<PreparedLeaf> {
         super::check_file_name(name)?;
         files::create_directory(into).map_err(Error::write(into))?;
         let SignedCertificate { record, certificate_pem } = self.sign_request(request_pem, wanted, now)?;
@@ -207,7 +194,7 @@ impl CertificateAuthority {
 }
 
 /// Reads a certificate request, and refuses one that names another identity than `wanted`.
-fn parse_csr(request_pem: &str, wanted: &LeafSpec) -> Result<CertificateSigningRequestParams, Error> {
+fn parse_csr(request_pem: &str, wanted: &LeafSpec) -> Result<CertificateSigningRequestParams> {
     if request_pem.len() > REQUEST_BYTES_MAX {
         return Err(Error::Request);
     }

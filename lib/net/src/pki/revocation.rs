@@ -5,8 +5,8 @@
 use super::index::{CertificateIndex, IssuedCertificate};
 use super::revocation_reason::{RevocationDetails, RevocationReason};
 use super::{
-    BACKDATED, CertificateAuthority, Error, date_from_unix, load_signing_root, lock_ca_directory, parse_root_bundle,
-    read_bundle, whole_seconds,
+    BACKDATED, CertificateAuthority, Error, Result, date_from_unix, load_signing_root, parse_root_bundle, read_bundle,
+    whole_seconds,
 };
 use crate::transport::{Fingerprint, unix_seconds};
 use data_encoding::HEXLOWER_PERMISSIVE;
@@ -43,11 +43,9 @@ impl CertificateAuthority {
     ///
     /// # Errors
     /// [`Error::UnknownCertificate`] if nothing matches, [`Error::AmbiguousSerial`] if the prefix matches several serial numbers.
-    pub fn find_certificates(&self, selector: &str, now: SystemTime) -> Result<Vec<IssuedCertificate>, Error> {
-        let now = unix_seconds(now);
-        let issued = CertificateIndex::read(&self.directory)?.issued;
-        let positions = find_certificates(&issued, self.cluster.as_str(), selector, now)?;
-        Ok(positions.into_iter().filter_map(|at| issued.get(at).cloned()).collect())
+    pub fn find_certificates(&self, selector: &str, now: SystemTime) -> Result<Vec<IssuedCertificate>> {
+        let mut issued = self.issued_certificates()?;
+        Ok(self.select(&mut issued, selector, unix_seconds(now))?.into_iter().map(|record| record.clone()).collect())
     }
 
     /// Revokes the certificates that [`Self::find_certificates`] finds, and returns their updated entries. An earlier revocation keeps its
@@ -55,29 +53,20 @@ impl CertificateAuthority {
     ///
     /// # Errors
     /// As [`Self::find_certificates`], or the ledger cannot be written.
-    pub fn revoke(
-        &self,
-        selector: &str,
-        reason: RevocationReason,
-        now: SystemTime,
-    ) -> Result<Vec<IssuedCertificate>, Error> {
-        let _lock = lock_ca_directory(&self.directory)?;
-        let mut index = CertificateIndex::read(&self.directory)?;
+    pub fn revoke(&self, selector: &str, reason: RevocationReason, now: SystemTime) -> Result<Vec<IssuedCertificate>> {
+        let (_lock, mut index) = self.lock_index()?;
         let at = unix_seconds(now);
-        let positions = find_certificates(&index.issued, self.cluster.as_str(), selector, at)?;
         let mut revoked = Vec::new();
-        for position in positions {
-            if let Some(record) = index.issued.get_mut(position) {
-                record.revoked.get_or_insert(RevocationDetails { at, reason });
-                revoked.push(record.clone());
-            }
+        for record in self.select(&mut index.issued, selector, at)? {
+            record.revoked.get_or_insert(RevocationDetails { at, reason });
+            revoked.push(record.clone());
         }
         index.write(&self.directory)?;
         Ok(revoked)
     }
 
     /// Whether the CA has ever signed a revocation list. From then on, nodes expect a new list before the last one expires.
-    pub fn has_revocation_lists(&self) -> Result<bool, Error> {
+    pub fn has_revocation_lists(&self) -> Result<bool> {
         Ok(CertificateIndex::read(&self.directory)?.list_number > 0)
     }
 
@@ -85,20 +74,19 @@ impl CertificateAuthority {
     ///
     /// # Errors
     /// [`Error::ListLifetime`] below an hour or above [`LIST_LIFETIME_MAX`]; the ledger or a root's key cannot be read.
-    pub fn sign_revocation_lists(&self, lifetime: Duration, now: SystemTime) -> Result<SignedRevocationLists, Error> {
+    pub fn sign_revocation_lists(&self, lifetime: Duration, now: SystemTime) -> Result<SignedRevocationLists> {
         if lifetime < Duration::from_secs(3600) || lifetime > LIST_LIFETIME_MAX {
             return Err(Error::ListLifetime);
         }
-        let _lock = lock_ca_directory(&self.directory)?;
-        let mut index = CertificateIndex::read(&self.directory)?;
+        let (_lock, mut index) = self.lock_index()?;
         let now = unix_seconds(now);
         let bundle = read_bundle(&self.directory)?;
         let number = index.list_number.saturating_add(1);
         let next_update = now.saturating_add(whole_seconds(lifetime));
         let mut revoked = Vec::new();
-        for record in &index.issued {
-            if let (Some(taken), true) = (record.revoked, record.not_after >= now) {
-                revoked.push((decode_hex(&record.serial).ok_or(Error::Index)?, taken));
+        for record in index.issued.iter().filter(|record| record.not_after >= now) {
+            if let Some(taken) = record.revoked {
+                revoked.push((HEXLOWER_PERMISSIVE.decode(record.serial.as_bytes()).map_err(|_| Error::Index)?, taken));
             }
         }
         let (mut pem, mut without_key) = (String::new(), Vec::new());
@@ -121,39 +109,36 @@ impl CertificateAuthority {
                 next_update: date_from_unix(next_update)?,
                 crl_number: SerialNumber::from(number),
                 issuing_distribution_point: None,
-                revoked_certs: entries.collect::<Result<_, Error>>()?,
+                revoked_certs: entries.collect::<Result<_>>()?,
                 key_identifier_method: KeyIdMethod::Sha256,
             };
-            let signed = list.signed_by(&issuer).map_err(Error::Sign)?;
-            pem.push_str(&signed.pem().map_err(Error::Sign)?);
+            pem.push_str(&list.signed_by(&issuer)?.pem()?);
         }
         // The number is saved before the list is handed out, so that no CRL number is used twice.
         index.list_number = number;
         index.write(&self.directory)?;
         Ok(SignedRevocationLists { pem, number, next_update, revoked: revoked.len(), without_key })
     }
-}
 
-fn find_certificates(
-    issued: &[IssuedCertificate],
-    cluster: &str,
-    selector: &str,
-    now: i64,
-) -> Result<Vec<usize>, Error> {
-    let digits = selector.to_ascii_lowercase();
-    let is_serial = digits.len() >= SERIAL_DIGITS_MIN && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let uri = if selector.contains("://") { selector.to_owned() } else { format!("spiffe://{cluster}/{selector}") };
-    let fits = |record: &IssuedCertificate| {
-        record.not_after >= now && if is_serial { record.serial.starts_with(&digits) } else { record.identity == uri }
-    };
-    let found: Vec<usize> = (0..issued.len()).filter(|at| issued.get(*at).is_some_and(fits)).collect();
-    match found.len() {
-        0 => Err(Error::UnknownCertificate),
-        count if is_serial && count > 1 => Err(Error::AmbiguousSerial { count }),
-        _ => Ok(found),
+    fn select<'a>(
+        &self,
+        issued: &'a mut [IssuedCertificate],
+        selector: &str,
+        now: i64,
+    ) -> Result<Vec<&'a mut IssuedCertificate>> {
+        let cluster = &self.cluster;
+        let digits = selector.to_ascii_lowercase();
+        let is_serial = digits.len() >= SERIAL_DIGITS_MIN && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let uri = if selector.contains("://") { selector.to_owned() } else { format!("spiffe://{cluster}/{selector}") };
+        let fits = |record: &IssuedCertificate| {
+            record.not_after >= now
+                && if is_serial { record.serial.starts_with(&digits) } else { record.identity == uri }
+        };
+        let found = Vec::from_iter(issued.iter_mut().filter(|record| fits(record)));
+        match found.len() {
+            0 => Err(Error::UnknownCertificate),
+            count if is_serial && count > 1 => Err(Error::AmbiguousSerial { count }),
+            _ => Ok(found),
+        }
     }
-}
-
-fn decode_hex(hexadecimal: &str) -> Option<Vec<u8>> {
-    HEXLOWER_PERMISSIVE.decode(hexadecimal.as_bytes()).ok()
 }

@@ -2,11 +2,11 @@
 
 use plantao_text::Phrase;
 use serde::{Deserialize, Serialize};
-use std::str::FromStr;
 
 /// Why a certificate is revoked, as RFC 5280 section 5.3.1 names it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, strum::IntoStaticStr, strum::EnumString)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case", const_into_str, parse_err_ty = ParseReasonError, parse_err_fn = unknown_reason)]
 pub enum RevocationReason {
     /// Somebody else has, or may have, the key.
     KeyCompromise,
@@ -21,24 +21,9 @@ pub enum RevocationReason {
 }
 
 impl RevocationReason {
-    /// Every reason.
-    pub const ALL: [Self; 5] = [
-        Self::KeyCompromise,
-        Self::Superseded,
-        Self::CessationOfOperation,
-        Self::AffiliationChanged,
-        Self::PrivilegeWithdrawn,
-    ];
-
     /// Returns the reason as the index and the command line spell it.
     pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::KeyCompromise => "key-compromise",
-            Self::Superseded => "superseded",
-            Self::CessationOfOperation => "cessation-of-operation",
-            Self::AffiliationChanged => "affiliation-changed",
-            Self::PrivilegeWithdrawn => "privilege-withdrawn",
-        }
+        self.into_str()
     }
 
     pub(super) const fn to_rcgen(self) -> rcgen::RevocationReason {
@@ -52,17 +37,13 @@ impl RevocationReason {
     }
 }
 
-/// The text was none of [`RevocationReason::ALL`].
+/// The text names no [`RevocationReason`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{}", Phrase("client-parse-reason"))]
 pub struct ParseReasonError;
 
-impl FromStr for RevocationReason {
-    type Err = ParseReasonError;
-
-    fn from_str(text: &str) -> Result<Self, ParseReasonError> {
-        Self::ALL.into_iter().find(|reason| reason.as_str() == text).ok_or(ParseReasonError)
-    }
+const fn unknown_reason(_: &str) -> ParseReasonError {
+    ParseReasonError
 }
 
 /// When and why a certificate was revoked.

@@ -1,16 +1,14 @@
 //! Roots: their certificates in a bundle, and their keys in the CA's directory.
 
-use super::passphrase::Passphrase;
-use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date_from_unix, passphrase, random_serial, whole_seconds};
+use super::passphrase::{self, Passphrase};
+use super::{
+    BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, Result, params_valid_between, random_serial, read_file, whole_seconds,
+    write_private,
+};
 use crate::identity::Slug;
-use crate::system::files;
-use crate::system::files::FileReadPermission;
 use crate::transport::{Fingerprint, unix_seconds};
 use data_encoding::HEXLOWER;
-use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose,
-    SerialNumber,
-};
+use rcgen::{BasicConstraints, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, SerialNumber};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 use std::path::{Path, PathBuf};
@@ -25,13 +23,13 @@ pub(super) fn load_signing_root(
     directory: &Path,
     root: &CertificateDer<'_>,
     passphrase: Option<&Passphrase>,
-) -> Result<Option<Issuer<'static, KeyPair>>, Error> {
+) -> Result<Option<Issuer<'static, KeyPair>>> {
     let key_path = root_key_path(directory, &Fingerprint::of_der(root));
     if !key_path.try_exists().map_err(Error::read(&key_path))? {
         return Ok(None);
     }
     let (_, parsed) = x509_parser::parse_x509_certificate(root).map_err(|_| Error::RootMissing)?;
-    let key = Zeroizing::new(files::read_limited(&key_path, BUNDLE_BYTES_MAX).map_err(Error::read(&key_path))?);
+    let key = Zeroizing::new(read_file(&key_path, BUNDLE_BYTES_MAX)?);
     let key = if passphrase::is_encrypted(&key) { passphrase.ok_or(Error::Locked)?.decrypt(&key)? } else { key };
     let key = std::str::from_utf8(&key).map_err(|_| Error::RootKey)?;
     let key = KeyPair::from_pem(key).map_err(|_| Error::RootKey)?;
@@ -52,46 +50,41 @@ pub(super) fn make_root(
     directory: &Path,
     passphrase: Option<&Passphrase>,
     now: SystemTime,
-) -> Result<NewRoot, Error> {
+) -> Result<NewRoot> {
     let now = unix_seconds(now);
-    let mut params = CertificateParams::default();
     let serial = random_serial()?;
+    let not_before = now.saturating_sub(whole_seconds(BACKDATED));
+    let mut params = params_valid_between(not_before, now.saturating_add(whole_seconds(ROOT_LIFETIME)))?;
     params.serial_number = Some(SerialNumber::from_slice(&serial));
-    params.not_before = date_from_unix(now.saturating_sub(whole_seconds(BACKDATED)))?;
-    params.not_after = date_from_unix(now.saturating_add(whole_seconds(ROOT_LIFETIME)))?;
     // A path length of 0 forbids intermediate CAs.
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::OrganizationName, "Plantao");
     // The name includes a part of the serial number, so that two roots of one cluster have different names.
-    let tag: String = HEXLOWER.encode(&serial).chars().take(8).collect();
+    let tag = HEXLOWER.encode(&serial[..4]);
     params.distinguished_name.push(DnType::CommonName, format!("{cluster} root {tag}"));
-    let key = KeyPair::generate().map_err(Error::Sign)?;
-    let certificate = params.self_signed(&key).map_err(Error::Sign)?;
+    let key = KeyPair::generate()?;
+    let certificate = params.self_signed(&key)?;
     let fingerprint = Fingerprint::of_der(certificate.der());
-    let path = root_key_path(directory, &fingerprint);
     let pem = Zeroizing::new(key.serialize_pem());
     let sealed = passphrase.map(|passphrase| passphrase.encrypt(pem.as_bytes())).transpose()?;
-    files::write_atomically(&path, sealed.as_deref().unwrap_or(pem.as_bytes()), FileReadPermission::Owner)
-        .map_err(Error::write(&path))?;
+    write_private(&root_key_path(directory, &fingerprint), sealed.as_deref().unwrap_or(pem.as_bytes()))?;
     Ok(NewRoot { pem: certificate.pem(), fingerprint })
 }
 
 pub(super) fn root_key_path(directory: &Path, root: &Fingerprint) -> PathBuf {
-    let text: String = root.to_string().chars().take(16).collect();
-    directory.join(format!("root-{text}.key"))
+    directory.join(format!("root-{:.16}.key", root.to_string()))
 }
 
 /// The fingerprints of a bundle's roots, in its order.
 ///
 /// # Errors
 /// [`Error::Bundle`] if the bundle is not valid PEM.
-pub fn root_fingerprints(bundle: &[u8]) -> Result<Vec<Fingerprint>, Error> {
+pub fn root_fingerprints(bundle: &[u8]) -> Result<Vec<Fingerprint>> {
     Ok(parse_root_bundle(bundle)?.iter().map(|root| Fingerprint::of_der(root)).collect())
 }
 
-pub(super) fn parse_root_bundle(bundle: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
+pub(super) fn parse_root_bundle(bundle: &[u8]) -> Result<Vec<CertificateDer<'static>>> {
     CertificateDer::pem_slice_iter(bundle).collect::<Result<_, _>>().map_err(|_| Error::Bundle)
 }
 

@@ -3,9 +3,8 @@
 //!
 //! The web app keeps its key. So each step replaces one file, and no crash leaves a key without its certificate.
 
-use super::{BUNDLE_BYTES_MAX, Error, KeyWithCsr};
+use super::{BUNDLE_BYTES_MAX, Error, KeyWithCsr, read_file, write_public};
 use crate::system::files;
-use crate::system::files::FileReadPermission;
 use crate::transport::{Credentials, CredentialsError, CredentialsPaths, Fingerprint};
 use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
 use std::collections::BTreeSet;
@@ -61,7 +60,7 @@ impl WebAppTlsUpdater {
         let offered: BTreeSet<Fingerprint> = answer.roots.iter().map(|root| Fingerprint::of_der(root)).collect();
         let CredentialsPaths { certificate, key, roots } = &self.paths;
         let (path, text) = if offered != trusted_fingerprints(current) {
-            (roots, answer.roots.iter().map(|root| certificate_pem_from_der(root)).collect::<String>())
+            (roots, answer.roots.iter().map(|root| files::encode_pem("CERTIFICATE", root)).collect::<String>())
         } else if answer.certificate_pem.is_empty() {
             return Ok(None);
         } else {
@@ -72,7 +71,7 @@ impl WebAppTlsUpdater {
         if credentials.leaf().identity != current.leaf().identity {
             return Err(Error::Request.into());
         }
-        files::write_atomically(path, text.as_bytes(), FileReadPermission::Everybody).map_err(Error::write(path))?;
+        write_public(path, text.as_bytes())?;
         Ok(Some(credentials))
     }
 }
@@ -82,11 +81,7 @@ fn trusted_fingerprints(credentials: &Credentials) -> BTreeSet<Fingerprint> {
 }
 
 fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, Error> {
-    files::read_limited(path, BUNDLE_BYTES_MAX).map(Zeroizing::new).map_err(Error::read(path))
-}
-
-fn certificate_pem_from_der(der: &[u8]) -> String {
-    crate::system::files::encode_pem("CERTIFICATE", der)
+    read_file(path, BUNDLE_BYTES_MAX).map(Zeroizing::new)
 }
 
 #[cfg(test)]

@@ -5,12 +5,13 @@
 //! which waits for [`CertificateAuthority::activate_pending_root`]. So an ordinary root rotation moves the cluster to the successor.
 
 use super::index::{CertificateIndex, IssuedCertificate};
-use super::passphrase::Passphrase;
+use super::passphrase::{self, Passphrase};
 use super::root::{make_root, pem_blocks, root_fingerprints, root_key_path};
-use super::{BUNDLE_BYTES_MAX, CertificateAuthority, Error, index, lock_ca_directory, passphrase, write_bundle};
+use super::{
+    BUNDLE_BYTES_MAX, CertificateAuthority, Error, Result, lock_ca_directory, lock_new_ca_directory, read_file,
+    write_bundle, write_private,
+};
 use crate::identity::Slug;
-use crate::system::files;
-use crate::system::files::FileReadPermission;
 use crate::transport::{Fingerprint, unix_seconds};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -38,7 +39,7 @@ impl CertificateAuthority {
         directory: &Path,
         passphrase: Passphrase,
         now: SystemTime,
-    ) -> Result<Self, Error> {
+    ) -> Result<Self> {
         let is_trusted = |block: &Vec<u8>| {
             root_fingerprints(block).is_ok_and(|roots| roots.iter().any(|root| former.trusted.contains(root)))
         };
@@ -49,12 +50,7 @@ impl CertificateAuthority {
         if pem.is_empty() {
             return Err(Error::RootMissing);
         }
-        files::create_directory(directory).map_err(Error::write(directory))?;
-        let _lock = lock_ca_directory(directory)?;
-        let path = directory.join(index::INDEX_FILE);
-        if path.try_exists().map_err(Error::read(&path))? {
-            return Err(Error::AlreadyExists { path });
-        }
+        let _lock = lock_new_ca_directory(directory)?;
         let root = make_root(&former.cluster, directory, Some(&passphrase), now)?;
         pem.extend(root.pem.as_bytes());
         write_bundle(directory, &pem)?;
@@ -72,9 +68,8 @@ impl CertificateAuthority {
 
     /// Adds the former CA's certificates to the index, so that a root rotation renews them on the same terms. An existing entry
     /// with the same serial number is replaced only if it has no fingerprint.
-    pub fn adopt_certificates(&self, records: Vec<IssuedCertificate>, now: SystemTime) -> Result<(), Error> {
-        let _lock = lock_ca_directory(&self.directory)?;
-        let mut index = CertificateIndex::read(&self.directory)?;
+    pub fn adopt_certificates(&self, records: Vec<IssuedCertificate>, now: SystemTime) -> Result<()> {
+        let (_lock, mut index) = self.lock_index()?;
         for record in records {
             match index.issued.iter_mut().find(|known| known.serial == record.serial) {
                 Some(known) if known.fingerprint.is_empty() => {
@@ -93,13 +88,13 @@ impl CertificateAuthority {
     /// # Errors
     /// Nothing changes if neither passphrase decrypts the key of a trusted root: [`Error::Locked`] without `former`, else
     /// [`Error::WrongPassphrase`].
-    pub fn change_passphrase(&self, former: Option<&Passphrase>, new: &Passphrase) -> Result<usize, Error> {
+    pub fn change_passphrase(&self, former: Option<&Passphrase>, new: &Passphrase) -> Result<usize> {
         let _lock = lock_ca_directory(&self.directory)?;
         let roots = root_fingerprints(self.roots_pem.as_bytes())?;
         let needed: Vec<PathBuf> = roots.iter().map(|root| root_key_path(&self.directory, root)).collect();
         let mut changes = Vec::new();
         for path in key_files(&self.directory)? {
-            let file = files::read_limited(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
+            let file = read_file(&path, BUNDLE_BYTES_MAX)?;
             if !passphrase::is_encrypted(&file) || new.decrypt(&file).is_ok() {
                 continue;
             }
@@ -111,13 +106,13 @@ impl CertificateAuthority {
             }
         }
         for (path, sealed) in &changes {
-            files::write_atomically(path, sealed, FileReadPermission::Owner).map_err(Error::write(path))?;
+            write_private(path, sealed)?;
         }
         Ok(changes.len())
     }
 }
 
-fn key_files(directory: &Path) -> Result<Vec<PathBuf>, Error> {
+fn key_files(directory: &Path) -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for entry in std::fs::read_dir(directory).map_err(Error::read(directory))? {
         let entry = entry.map_err(Error::read(directory))?;

@@ -1,6 +1,7 @@
 //! Writes the files of the CA and of archives atomically, and syncs them before the call returns.
 
 use crate::system::key_store;
+use std::ffi::OsString;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -9,18 +10,13 @@ use std::path::{Path, PathBuf};
 /// Who may read a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FileReadPermission {
-    /// Mode 0600.
-    Owner,
-    /// Mode 0644.
-    Everybody,
+    Owner = 0o600,
+    Everybody = 0o644,
 }
 
 impl FileReadPermission {
     pub(crate) const fn mode(self) -> u32 {
-        match self {
-            Self::Owner => 0o600,
-            Self::Everybody => 0o644,
-        }
+        self as u32
     }
 }
 
@@ -35,12 +31,8 @@ pub(crate) fn write_atomically(path: &Path, bytes: &[u8], readers: FileReadPermi
     let path = &key_store::resolve_write_path(path);
     // Fail before changing a key in the key store if the key store cannot be saved.
     key_store::save(path)?;
-    let temporary = temporary_path(path);
-    match fs::remove_file(&temporary) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        Ok(()) | Err(_) => {}
-    }
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(readers.mode()).open(&temporary)?;
+    let temporary = with_suffix(path, ".new");
+    let mut file = create_temporary(&temporary, readers)?;
     if let Err(error) = file.write_all(bytes).and_then(|()| file.sync_all()) {
         // The disk may be full, and the partial file is useless.
         let _ = fs::remove_file(&temporary);
@@ -48,8 +40,7 @@ pub(crate) fn write_atomically(path: &Path, bytes: &[u8], readers: FileReadPermi
     }
     drop(file);
     fs::rename(&temporary, path)?;
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    File::open(directory)?.sync_all()?;
+    File::open(parent_directory(path))?.sync_all()?;
     key_store::save(path)
 }
 
@@ -68,10 +59,20 @@ pub(crate) fn read_open_limited(file: &File, bytes_max: u64) -> io::Result<Vec<u
     Ok(bytes)
 }
 
-fn temporary_path(path: &Path) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(".new");
-    PathBuf::from(name)
+/// Creates a new file. A killed process may have left a file at `path`, whose permissions cannot be trusted.
+pub(crate) fn create_temporary(path: &Path, readers: FileReadPermission) -> io::Result<File> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        _ => OpenOptions::new().write(true).create_new(true).mode(readers.mode()).open(path),
+    }
+}
+
+pub(crate) fn parent_directory(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    OsString::from_iter([path.as_os_str(), suffix.as_ref()]).into()
 }
 
 /// Returns the content of a PEM file with one block.

@@ -102,10 +102,8 @@ impl KeyFolder {
 
 /// Returns the path to write a new version of this file to. Replacing a key store's symlink would put the new key on the disk.
 pub fn resolve_write_path(path: &Path) -> PathBuf {
-    path.read_link()
-        .ok()
-        .filter(|target| KeyFolder::containing_file(target).is_some())
-        .unwrap_or_else(|| path.to_owned())
+    let in_key_store = path.read_link().ok().filter(|target| KeyFolder::containing_file(target).is_some());
+    in_key_store.unwrap_or_else(|| path.to_owned())
 }
 
 /// If `place` is in a key store's folder, saves all changes of that folder to the key store on disk.

@@ -118,19 +118,13 @@ pub struct BlockDevice {
 impl BlockDevice {
     /// Lists all block devices that contain a medium.
     pub fn all() -> Vec<Self> {
-        let entries = fs::read_dir("/sys/class/block").into_iter().flatten().flatten();
-        let devices =
-            entries.filter_map(|entry| entry.path().canonicalize().ok()).map(|sysfs_path| Self { sysfs_path });
+        let devices = link_targets(Path::new("/sys/class/block")).into_iter().map(|sysfs_path| Self { sysfs_path });
         devices.filter(|device| device.attribute("size").is_some_and(|sectors| sectors != "0")).collect()
     }
 
     fn from_device_number(number: &str) -> Option<Self> {
-        Path::new("/sys/dev/block")
-            .join(number)
-            .canonicalize()
-            .ok()
-            .filter(|_| !number.is_empty())
-            .map(|sysfs_path| Self { sysfs_path })
+        let sysfs_path = Path::new("/sys/dev/block").join(number).canonicalize().ok()?;
+        (!number.is_empty()).then_some(Self { sysfs_path })
     }
 
     fn from_device_file(node: &Path) -> Option<Self> {
@@ -216,7 +210,11 @@ fn probed_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
 
 /// Returns the devices that underlie a logical device.
 fn underlying_devices(device: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(device.join("slaves")).into_iter().flatten().flatten();
+    link_targets(&device.join("slaves"))
+}
+
+fn link_targets(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     entries.filter_map(|entry| entry.path().canonicalize().ok()).collect()
 }
 

@@ -30,7 +30,8 @@ pub enum LeafError {
 }
 
 /// SHA-256 of a certificate in DER, as `openssl x509 -fingerprint -sha256` shows it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, derive_more::Display)]
+#[display("{}", HEXLOWER.encode_display(_0))]
 pub struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
@@ -61,13 +62,7 @@ impl FromStr for Fingerprint {
 
     fn from_str(text: &str) -> Result<Self, ParseFingerprintError> {
         let bytes = HEXLOWER_PERMISSIVE.decode(text.as_bytes()).map_err(|_| ParseFingerprintError)?;
-        bytes.try_into().map(Self).map_err(|_| ParseFingerprintError)
-    }
-}
-
-impl fmt::Display for Fingerprint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        HEXLOWER.encode_write(&self.0, f)
+        Self::from_bytes(&bytes).ok_or(ParseFingerprintError)
     }
 }
 
@@ -99,10 +94,7 @@ pub struct Leaf {
 impl Leaf {
     /// Parses one certificate. Never panics, whatever the bytes.
     pub fn from_der(der: &[u8]) -> Result<Self, LeafError> {
-        let (rest, certificate) = x509_parser::parse_x509_certificate(der).map_err(|_| LeafError::Encoding)?;
-        if !rest.is_empty() {
-            return Err(LeafError::Encoding);
-        }
+        let Ok((&[], certificate)) = x509_parser::parse_x509_certificate(der) else { return Err(LeafError::Encoding) };
         let constraints = certificate.basic_constraints().map_err(|_| LeafError::Encoding)?;
         let usage = certificate.key_usage().map_err(|_| LeafError::Encoding)?;
         if constraints.is_some_and(|it| it.value.ca)
@@ -111,10 +103,8 @@ impl Leaf {
             return Err(LeafError::CertificateAuthority);
         }
         let names = certificate.subject_alternative_name().map_err(|_| LeafError::Encoding)?;
-        let mut uris = names
-            .iter()
-            .flat_map(|names| &names.value.general_names)
-            .filter_map(|name| if let GeneralName::URI(uri) = name { Some(*uri) } else { None });
+        let names = names.iter().flat_map(|names| &names.value.general_names);
+        let mut uris = names.filter_map(|name| if let GeneralName::URI(uri) = name { Some(*uri) } else { None });
         let uri = uris.next().ok_or(LeafError::NoIdentity)?;
         if uris.next().is_some() {
             return Err(LeafError::ManyIdentities);

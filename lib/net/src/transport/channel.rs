@@ -19,12 +19,10 @@ use rustls::ClientConfig;
 use rustls::client::Resumption;
 use rustls::pki_types::ServerName;
 use rustls::sign::SingleCertAndKey;
-use std::fmt;
-use std::io;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::task::{Context, Poll};
-use std::time::Duration;
-use std::time::Instant;
+use std::time::{Duration, Instant};
+use std::{fmt, io};
 use tokio::time::{timeout, timeout_at};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -57,9 +55,8 @@ impl fmt::Debug for ClientTls {
 impl ClientTls {
     /// Starts with `credentials`, at generation 0.
     pub fn new(credentials: Arc<Credentials>, versions: TlsVersions) -> Self {
-        let current = Arc::new(RwLock::new(CurrentCredentials { credentials, generation: 0 }));
         Self {
-            current,
+            current: Arc::new(RwLock::new(CurrentCredentials { credentials, generation: 0 })),
             revocations: Revocations::default(),
             versions,
             network: Network::System,
@@ -69,9 +66,8 @@ impl ClientTls {
 
     /// Checks the validity of certificates against the later of the system clock and `floor`.
     #[must_use]
-    pub fn with_time_floor(mut self, floor: TimeFloor) -> Self {
-        self.floor = floor;
-        self
+    pub fn with_time_floor(self, floor: TimeFloor) -> Self {
+        Self { floor, ..self }
     }
 
     /// Returns the lower bound of the time against which certificates are checked.
@@ -81,16 +77,14 @@ impl ClientTls {
 
     /// Refuses servers whose certificates are revoked, and closes open connections when a revocation arrives.
     #[must_use]
-    pub fn with_revocations(mut self, revocations: Revocations) -> Self {
-        self.revocations = revocations;
-        self
+    pub fn with_revocations(self, revocations: Revocations) -> Self {
+        Self { revocations, ..self }
     }
 
     /// Connects through another socket provider than the operating system, such as a simulation.
     #[must_use]
-    pub fn with_network(mut self, network: Network) -> Self {
-        self.network = network;
-        self
+    pub fn with_network(self, network: Network) -> Self {
+        Self { network, ..self }
     }
 
     /// The credentials that the next connection will use.
@@ -126,16 +120,11 @@ impl ClientTls {
     ///
     /// # Errors
     /// The handshake fails.
-    pub async fn start_tls(&self, stream: Stream, expected: ExpectedServer) -> Result<ClientConnection, ConnectError> {
+    pub async fn start_tls(&self, stream: Stream, expected: ExpectedServer) -> ConnectResult {
         self.handshake(stream, expected, ALPN_H2).await
     }
 
-    pub(super) async fn handshake(
-        &self,
-        stream: Stream,
-        expected: ExpectedServer,
-        protocol: &[u8],
-    ) -> Result<ClientConnection, ConnectError> {
+    pub(super) async fn handshake(&self, stream: Stream, expected: ExpectedServer, protocol: &[u8]) -> ConnectResult {
         let configuration = self.rustls_config(expected, protocol).map_err(ConnectError::Configuration)?;
         // The server name is a placeholder that is neither sent nor compared. The verifier checks the identity instead.
         let name = ServerName::from(stream.peer_addr().map_err(ConnectError::Tcp)?.ip());
@@ -157,11 +146,7 @@ impl ClientTls {
     ///
     /// # Errors
     /// See [`ConnectError`].
-    pub async fn dial(
-        &self,
-        target: &ConnectTarget,
-        options: &ChannelOptions,
-    ) -> Result<ClientConnection, ConnectError> {
+    pub async fn dial(&self, target: &ConnectTarget, options: &ChannelOptions) -> ConnectResult {
         self.network.wait_for_dns(&target.address).await;
         let began = tokio::time::Instant::now();
         let time_max = options.connect_timeout;
@@ -183,9 +168,14 @@ impl ClientTls {
     /// The configuration for one connection to `expected`.
     fn rustls_config(&self, expected: ExpectedServer, protocol: &[u8]) -> Result<ClientConfig, rustls::Error> {
         let credentials = self.credentials();
-        let cluster = credentials.leaf().identity.cluster().clone();
-        let verifier =
-            NodeVerifier::new(credentials.roots(), self.revocations.clone(), self.floor.clone(), cluster, expected);
+        let verifier = NodeVerifier {
+            roots: credentials.roots(),
+            revocations: self.revocations.clone(),
+            floor: self.floor.clone(),
+            algorithms: crypto_provider().signature_verification_algorithms,
+            cluster: credentials.leaf().identity.cluster().clone(),
+            expected,
+        };
         let mut configuration = ClientConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(self.versions.as_rustls())?
             .dangerous()
@@ -292,7 +282,7 @@ pub fn channel(tls: &ClientTls, target: &ConnectTarget, options: &ChannelOptions
 }
 
 /// A function that opens each connection of a channel.
-pub type Dialer = Arc<dyn Fn() -> BoxedFuture<'static, Result<ClientConnection, ConnectError>> + Send + Sync>;
+pub type Dialer = Arc<dyn Fn() -> BoxedFuture<'static, ConnectResult> + Send + Sync>;
 
 /// Like [`channel`], for a caller with several routes to the node at `address`. `dial` must enforce its own timeouts.
 pub fn channel_with_dialer(dial: Dialer, address: &str, options: &ChannelOptions) -> Result<Channel, ChannelError> {
@@ -316,6 +306,8 @@ pub fn channel_with_dialer(dial: Dialer, address: &str, options: &ChannelOptions
     Ok(endpoint.connect_with_connector_lazy(Connector { dial, skip_until: options.skip_until }))
 }
 
+pub(super) type ConnectResult = Result<ClientConnection, ConnectError>;
+
 /// A connection after its handshake.
 pub type ClientConnection = RevocableStream<TlsStream<Stream>>;
 
@@ -323,11 +315,7 @@ pub type ClientConnection = RevocableStream<TlsStream<Stream>>;
 ///
 /// # Errors
 /// See [`ConnectError`].
-pub async fn connect(
-    tls: &ClientTls,
-    target: &ConnectTarget,
-    timeout: Duration,
-) -> Result<ClientConnection, ConnectError> {
+pub async fn connect(tls: &ClientTls, target: &ConnectTarget, timeout: Duration) -> ConnectResult {
     tls.dial(target, &ChannelOptions { connect_timeout: timeout, ..ChannelOptions::default() }).await
 }
 
@@ -347,9 +335,8 @@ impl tower::Service<Uri> for Connector {
 
     fn call(&mut self, _: Uri) -> Self::Future {
         if self.skip_until.is_some_and(|until| Instant::now() < until) {
-            let shunned =
-                ConnectError::Tcp(io::Error::new(io::ErrorKind::TimedOut, Phrase("service-no-answer-in-time").local()));
-            return Box::pin(std::future::ready(Err(shunned)));
+            let shunned = io::Error::new(io::ErrorKind::TimedOut, Phrase("service-no-answer-in-time").local());
+            return Box::pin(std::future::ready(Err(ConnectError::Tcp(shunned))));
         }
         let connecting = (self.dial)();
         Box::pin(async move { Ok(TokioIo::new(CoalescingStream::new(connecting.await?))) })

@@ -6,14 +6,15 @@ use plantao_text::text;
 use rustls::pki_types::UnixTime;
 use rustls::{AlertDescription, CertificateError, Error as TlsError};
 use std::error::Error;
-use std::fmt;
 use std::io;
 use std::time::SystemTime;
 
 /// A conflict between a certificate's validity period and a clock. All times are Unix seconds.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum ClockFault {
     /// By this computer's clock the other side's certificate is not valid yet.
+    #[error("{}", text!("client-certificate-of-other-side-valid",
+        not_before = format_time(*not_before), now = format_time(*now)))]
     NotYetValid {
         /// The start of the certificate's validity period.
         not_before: i64,
@@ -21,6 +22,8 @@ pub enum ClockFault {
         now: i64,
     },
     /// By this computer's clock the other side's certificate has expired.
+    #[error("{}", text!("client-certificate-of-other-side-expired",
+        not_after = format_time(*not_after), now = format_time(*now)))]
     Expired {
         /// The end of the certificate's validity period.
         not_after: i64,
@@ -28,6 +31,7 @@ pub enum ClockFault {
         now: i64,
     },
     /// By its own clock the other side refuses this program's certificate, which is valid here.
+    #[error("{}", text!("client-other-side-says-certificate-used", now = format_time(*now)))]
     RefusedByPeer {
         /// This computer's clock.
         now: i64,
@@ -38,36 +42,6 @@ pub enum ClockFault {
 pub(super) fn format_time(seconds: i64) -> String {
     format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| format!("Unix second {seconds}"))
 }
-
-impl fmt::Display for ClockFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match *self {
-            Self::NotYetValid { not_before, now } => write!(
-                f,
-                "{}",
-                text!(
-                    "client-certificate-of-other-side-valid",
-                    not_before = format_time(not_before),
-                    now = format_time(now)
-                )
-            ),
-            Self::Expired { not_after, now } => write!(
-                f,
-                "{}",
-                text!(
-                    "client-certificate-of-other-side-expired",
-                    not_after = format_time(not_after),
-                    now = format_time(now)
-                )
-            ),
-            Self::RefusedByPeer { now } => {
-                write!(f, "{}", text!("client-other-side-says-certificate-used", now = format_time(now)))
-            }
-        }
-    }
-}
-
-impl Error for ClockFault {}
 
 impl ClockFault {
     /// Returns the clock fault that caused a TLS error, if there is one.

@@ -9,6 +9,7 @@
 //! HTTP/2 flushes each time it polls an open connection, so no bytes stay in the buffer. It does not do so before the
 //! peer has sent something, and until then writes are not coalesced.
 
+use super::socket::PollWrite;
 use bytes::{Buf, BytesMut};
 use std::fmt;
 use std::io::{self, IoSlice};
@@ -80,18 +81,14 @@ impl<S: AsyncRead + Unpin> AsyncRead for CoalescingStream<S> {
 }
 
 impl<S: AsyncWrite + Unpin> AsyncWrite for CoalescingStream<S> {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> PollWrite {
         match ready!(self.buffer_write(cx, &[IoSlice::new(buf)]))? {
             Some(taken) => Poll::Ready(Ok(taken)),
             None => Pin::new(&mut self.stream).poll_write(cx, buf),
         }
     }
 
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bufs: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write_vectored(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> PollWrite {
         match ready!(self.buffer_write(cx, bufs))? {
             Some(taken) => Poll::Ready(Ok(taken)),
             None => Pin::new(&mut self.stream).poll_write_vectored(cx, bufs),
@@ -141,7 +138,7 @@ mod tests {
     }
 
     impl AsyncWrite for MockStream {
-        fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+        fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, buf: &[u8]) -> PollWrite {
             self.writes.push(buf.to_vec());
             Poll::Ready(Ok(buf.len()))
         }

@@ -6,9 +6,8 @@ use super::certificate::{Fingerprint, Leaf, LeafError};
 use super::clock::format_time;
 use super::{crypto_provider, unix_seconds};
 use plantao_text::{Phrase, text};
-use rustls::pki_types::pem::{self, SectionKind};
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer};
-use rustls::pki_types::{PrivateSec1KeyDer, UnixTime};
+use rustls::pki_types::pem::{self, PemObject as _, SectionKind};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::CertifiedKey;
 use rustls::{InconsistentKeys, RootCertStore};
@@ -31,7 +30,8 @@ const CHAIN_CERTIFICATES_MAX: usize = 4;
 const ROOTS_MAX: usize = 16;
 
 /// One of the three PEM files that make up the credentials.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, derive_more::Display)]
+#[display(rename_all = "lowercase")]
 pub enum CredentialsFile {
     /// The leaf, and intermediates after it.
     Certificate,
@@ -39,16 +39,6 @@ pub enum CredentialsFile {
     Key,
     /// The roots to trust.
     Roots,
-}
-
-impl fmt::Display for CredentialsFile {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Certificate => "certificate",
-            Self::Key => "key",
-            Self::Roots => "roots",
-        })
-    }
 }
 
 /// Why credentials failed to load.
@@ -62,7 +52,6 @@ pub enum CredentialsError {
         /// The path of that file.
         path: PathBuf,
         /// The error from the operating system.
-        #[source]
         source: io::Error,
     },
     /// The key file's mode gives access to the group or to other users.
@@ -187,13 +176,13 @@ impl Credentials {
         paths: &CredentialsPaths,
         clock: SystemTime,
     ) -> Result<(Self, SystemTime, Option<SystemTime>), CredentialsError> {
-        let Some(later) = confirmed.filter(|confirmed| *confirmed > clock) else {
-            return Ok((Self::load(paths, clock)?, clock, confirmed));
-        };
-        match Self::load(paths, later) {
-            Ok(credentials) => Ok((credentials, later, confirmed)),
-            Err(_) => Ok((Self::load(paths, clock)?, clock, None)),
+        let later = confirmed.filter(|confirmed| *confirmed > clock);
+        if let Some(later) = later
+            && let Ok(credentials) = Self::load(paths, later)
+        {
+            return Ok((credentials, later, confirmed));
         }
+        Ok((Self::load(paths, clock)?, clock, confirmed.filter(|_| later.is_none())))
     }
 
     /// Checks three PEM texts as of `now`. Never panics, whatever the bytes.
@@ -279,10 +268,8 @@ fn check_chain(certified: &CertifiedKey, roots: &Arc<RootCertStore>, now: System
         .map_err(|_| CredentialsError::Empty(CredentialsFile::Roots))?;
     let (leaf, intermediates) =
         certified.cert.split_first().ok_or(CredentialsError::Empty(CredentialsFile::Certificate))?;
-    verifier
-        .verify_client_cert(leaf, intermediates, UnixTime::since_unix_epoch(since))
-        .map(|_| ())
-        .map_err(CredentialsError::NotSignedByRoots)
+    let verified = verifier.verify_client_cert(leaf, intermediates, UnixTime::since_unix_epoch(since));
+    verified.map(drop).map_err(CredentialsError::NotSignedByRoots)
 }
 
 impl Leaf {
@@ -319,16 +306,14 @@ fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, Creden
     Ok(bytes)
 }
 
+type Parsed<T> = Result<T, CredentialsError>;
+
 /// One PEM block, decoded; wiped when dropped, for it may be a key.
 type PemBlock = (SectionKind, Zeroizing<Vec<u8>>);
 
 /// The blocks of a file, in order. Every label is checked, because the PEM reader skips those it does not know: a
 /// truncated or foreign block must not pass unseen. Text outside of blocks (`openssl x509 -text`) is allowed.
-fn parse_pem_blocks(
-    file: CredentialsFile,
-    bytes: &[u8],
-    allowed: fn(&[u8]) -> bool,
-) -> Result<Vec<PemBlock>, CredentialsError> {
+fn parse_pem_blocks(file: CredentialsFile, bytes: &[u8], allowed: fn(&[u8]) -> bool) -> Parsed<Vec<PemBlock>> {
     if bytes.len() as u64 > FILE_BYTES_MAX {
         return Err(CredentialsError::TooLarge(file));
     }
@@ -357,11 +342,7 @@ fn parse_pem_blocks(
     if blocks.len() == labels { Ok(blocks) } else { Err(CredentialsError::Damaged(file)) }
 }
 
-fn parse_certificates(
-    file: CredentialsFile,
-    bytes: &[u8],
-    count_max: usize,
-) -> Result<Vec<CertificateDer<'static>>, CredentialsError> {
+fn parse_certificates(file: CredentialsFile, bytes: &[u8], count_max: usize) -> Parsed<Vec<CertificateDer<'static>>> {
     let blocks = parse_pem_blocks(file, bytes, |label| label == b"CERTIFICATE")?;
     if blocks.len() > count_max {
         return Err(CredentialsError::TooManyBlocks(file));
@@ -376,13 +357,7 @@ fn parse_private_key(bytes: &[u8]) -> Result<PrivateKeyDer<'static>, Credentials
     if !blocks.is_empty() {
         return Err(CredentialsError::TooManyBlocks(CredentialsFile::Key));
     }
-    let der = der.to_vec();
-    match kind {
-        SectionKind::PrivateKey => Ok(PrivatePkcs8KeyDer::from(der).into()),
-        SectionKind::EcPrivateKey => Ok(PrivateSec1KeyDer::from(der).into()),
-        SectionKind::RsaPrivateKey => Ok(PrivatePkcs1KeyDer::from(der).into()),
-        _ => Err(CredentialsError::UnsupportedKey),
-    }
+    PrivateKeyDer::from_pem(kind, der.to_vec()).ok_or(CredentialsError::UnsupportedKey)
 }
 
 /// Roots as webpki takes them, and as certificates.
@@ -394,21 +369,18 @@ fn root_store(bytes: &[u8], now: i64) -> Result<TrustedRoots, CredentialsError> 
     let mut trusted = Vec::new();
     let (mut not_before, mut not_after) = (now, now);
     for der in parse_certificates(CredentialsFile::Roots, bytes, ROOTS_MAX)? {
-        let (rest, root) =
-            x509_parser::parse_x509_certificate(&der).map_err(|_| CredentialsError::Damaged(CredentialsFile::Roots))?;
-        if !rest.is_empty() {
+        let Ok((&[], root)) = x509_parser::parse_x509_certificate(&der) else {
             return Err(CredentialsError::Damaged(CredentialsFile::Roots));
-        }
+        };
         if !root.is_ca() {
             return Err(CredentialsError::NotARoot);
         }
         let validity = root.validity();
         (not_before, not_after) = (validity.not_before.timestamp(), validity.not_after.timestamp());
-        if now < not_before || now > not_after {
-            continue;
+        if (not_before..=not_after).contains(&now) {
+            store.add(der.clone()).map_err(|_| CredentialsError::NotARoot)?;
+            trusted.push(der);
         }
-        store.add(der.clone()).map_err(|_| CredentialsError::NotARoot)?;
-        trusted.push(der);
     }
     if store.is_empty() {
         return Err(CredentialsError::RootsExpired { not_before, not_after, now });

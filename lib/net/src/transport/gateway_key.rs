@@ -1,14 +1,15 @@
 //! The gateway's certificate. It comes from a public CA, so it has a DNS name and no Plantão identity.
 
+use super::verify::Verdict;
 use super::{Network, crypto_provider};
 use plantao_text::Phrase;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::danger::{ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::sign::CertifiedKey;
-use rustls::{ClientConfig, DigitallySignedStruct, SignatureScheme};
+use rustls::{ClientConfig, DigitallySignedStruct as Signature, SignatureScheme};
 use std::io;
 use std::sync::Arc;
 use tokio_rustls::TlsConnector;
@@ -87,12 +88,8 @@ pub async fn fetch_certificate(name: &str, port: u16) -> io::Result<Vec<u8>> {
 #[must_use]
 pub fn is_valid_for_host(der: &[u8], host: &str, now: i64) -> bool {
     let leaf = CertificateDer::from(der);
-    let name = ServerName::try_from(host.trim_matches(['[', ']']));
-    let names_host = ParsedCertificate::try_from(&leaf)
-        .ok()
-        .zip(name.ok())
-        .is_some_and(|(leaf, name)| rustls::client::verify_server_name(&leaf, &name).is_ok());
-    names_host
+    let Ok(name) = ServerName::try_from(host.trim_matches(['[', ']'])) else { return false };
+    ParsedCertificate::try_from(&leaf).is_ok_and(|leaf| rustls::client::verify_server_name(&leaf, &name).is_ok())
         && x509_parser::parse_x509_certificate(der).is_ok_and(|(_, leaf)| now <= leaf.validity().not_after.timestamp())
 }
 
@@ -112,22 +109,12 @@ impl ServerCertVerifier for AcceptAnyCertificate {
         Ok(ServerCertVerified::assertion())
     }
 
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(message, certificate, signed, &crypto_provider().signature_verification_algorithms)
+    fn verify_tls12_signature(&self, message: &[u8], cert: &CertificateDer<'_>, signature: &Signature) -> Verdict {
+        verify_tls12_signature(message, cert, signature, &crypto_provider().signature_verification_algorithms)
     }
 
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls13_signature(message, certificate, signed, &crypto_provider().signature_verification_algorithms)
+    fn verify_tls13_signature(&self, message: &[u8], cert: &CertificateDer<'_>, signature: &Signature) -> Verdict {
+        verify_tls13_signature(message, cert, signature, &crypto_provider().signature_verification_algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

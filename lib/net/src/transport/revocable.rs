@@ -2,11 +2,10 @@
 //! time and withdrawn roots.
 
 use super::revocation::{CertificateId, Revocations};
-use super::socket::Socket;
+use super::socket::{PollWrite, Socket};
 use rustls::pki_types::CertificateDer;
 use std::fmt;
-use std::future::Future;
-use std::io::{self, IoSlice};
+use std::io::{self, ErrorKind, IoSlice};
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -35,10 +34,7 @@ impl<S> RevocableStream<S> {
 
     fn check_not_revoked(&mut self) -> io::Result<()> {
         if self.is_revoked {
-            return Err(io::Error::new(
-                io::ErrorKind::ConnectionAborted,
-                "the certificate of the other end is revoked",
-            ));
+            return Err(io::Error::new(ErrorKind::ConnectionAborted, "the certificate of the other end is revoked"));
         }
         Ok(())
     }
@@ -52,25 +48,19 @@ impl<S: Socket> Socket for RevocableStream<S> {
 
 impl<S: AsyncRead + Unpin> AsyncRead for RevocableStream<S> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        if !self.is_revoked && self.revoked.as_mut().poll(cx).is_ready() {
-            self.is_revoked = true;
-        }
+        self.is_revoked = self.is_revoked || self.revoked.as_mut().poll(cx).is_ready();
         self.check_not_revoked()?;
         Pin::new(&mut self.stream).poll_read(cx, buf)
     }
 }
 
 impl<S: AsyncWrite + Unpin> AsyncWrite for RevocableStream<S> {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> PollWrite {
         self.check_not_revoked()?;
         Pin::new(&mut self.stream).poll_write(cx, buf)
     }
 
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bufs: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write_vectored(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> PollWrite {
         self.check_not_revoked()?;
         Pin::new(&mut self.stream).poll_write_vectored(cx, bufs)
     }

@@ -22,7 +22,7 @@ use x509_parser::der_parser::Oid;
 use x509_parser::oid_registry::{
     OID_X509_EXT_AUTHORITY_KEY_IDENTIFIER, OID_X509_EXT_CRL_NUMBER, OID_X509_EXT_DELTA_CRL_INDICATOR,
 };
-use x509_parser::prelude::{CertificateRevocationList, FromDer};
+use x509_parser::prelude::{CertificateRevocationList, FromDer, X509Certificate};
 
 /// The size limit of a revocation file. It fits twenty thousand entries, far more than the certificates valid at one time.
 pub const REVOCATION_BYTES_MAX: usize = 2 << 20;
@@ -82,10 +82,8 @@ impl CertificateId {
     /// Parses the id from a certificate in DER. Returns `None` if the certificate is malformed.
     pub fn from_der(certificate: &CertificateDer<'_>) -> Option<Self> {
         let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
-        Some(Self {
-            issuer: issuer_digest(parsed.issuer().as_raw()),
-            serial: parsed.tbs_certificate.serial.to_bytes_be(),
-        })
+        let serial = parsed.tbs_certificate.serial.to_bytes_be();
+        Some(Self { issuer: issuer_digest(parsed.issuer().as_raw()), serial })
     }
 
     /// The serial number in lowercase hexadecimal, as lists of certificates show it.
@@ -127,9 +125,8 @@ impl RevocationList {
         }
         // The PEM reader skips unknown blocks, so count the blocks to check that each is a revocation list.
         let begun = bytes.split(|byte| *byte == b'\n').filter(|line| line.starts_with(b"-----BEGIN ")).count();
-        let lists: Vec<CertificateRevocationListDer<'_>> = CertificateRevocationListDer::pem_slice_iter(bytes)
-            .collect::<Result<_, _>>()
-            .map_err(|_| RevocationError::Damaged)?;
+        let lists: Result<Vec<_>, _> = CertificateRevocationListDer::pem_slice_iter(bytes).collect();
+        let lists = lists.map_err(|_| RevocationError::Damaged)?;
         if lists.is_empty() || lists.len() != begun || lists.len() > LISTS_MAX {
             return Err(RevocationError::Damaged);
         }
@@ -141,30 +138,21 @@ impl RevocationList {
     }
 
     fn add_signed_list(&mut self, der: &[u8], roots: &[CertificateDer<'_>]) -> Result<(), RevocationError> {
-        let (rest, list) = CertificateRevocationList::from_der(der).map_err(|_| RevocationError::Damaged)?;
-        if !rest.is_empty() {
-            return Err(RevocationError::Damaged);
-        }
+        let Ok((&[], list)) = CertificateRevocationList::from_der(der) else { return Err(RevocationError::Damaged) };
         let issuer = list.issuer().as_raw();
-        let mut is_issuer_known = false;
-        let mut signed = false;
-        for root in roots {
-            let Ok((_, root)) = x509_parser::parse_x509_certificate(root) else { continue };
-            if root.subject().as_raw() != issuer {
-                continue;
-            }
-            is_issuer_known = true;
-            let key = &root.public_key().subject_public_key.data;
-            let algorithms = crypto_provider().signature_verification_algorithms.all;
-            signed = signed
-                || algorithms.iter().any(|algorithm| {
-                    algorithm.verify_signature(key, list.tbs_cert_list.as_ref(), &list.signature_value.data).is_ok()
-                });
+        let issuers = Vec::from_iter(parse_roots(roots).filter(|root| root.subject().as_raw() == issuer));
+        if issuers.is_empty() {
+            return Ok(());
         }
-        match (is_issuer_known, signed) {
-            (false, _) => return Ok(()),
-            (true, false) => return Err(RevocationError::Signature),
-            (true, true) => {}
+        let algorithms = crypto_provider().signature_verification_algorithms.all;
+        let has_signed = |root: &X509Certificate<'_>| {
+            let key = &root.public_key().subject_public_key.data;
+            algorithms.iter().any(|algorithm| {
+                algorithm.verify_signature(key, list.tbs_cert_list.as_ref(), &list.signature_value.data).is_ok()
+            })
+        };
+        if !issuers.iter().any(has_signed) {
+            return Err(RevocationError::Signature);
         }
         let of_entries = list.iter_revoked_certificates().flat_map(|entry| entry.extensions());
         if !list.extensions().iter().chain(of_entries).all(|it| is_ignorable_extension(&it.oid, it.critical)) {
@@ -199,15 +187,11 @@ impl RevocationList {
     pub fn check_may_replace(&self, old: &Self, roots: &[CertificateDer<'_>]) -> Result<(), RevocationError> {
         for (issuer, in_use) in &old.numbers {
             match self.numbers.get(issuer) {
-                Some(found) if found < in_use => {
+                Some(found) if found < in_use || (found == in_use && self != old) => {
                     return Err(RevocationError::NotNewer { found: *found, in_use: *in_use });
                 }
-                Some(found) if found == in_use && self != old => {
-                    return Err(RevocationError::NotNewer { found: *found, in_use: *in_use });
-                }
-                Some(_) => {}
                 None if is_trusted_issuer(roots, issuer) => return Err(RevocationError::Lacking),
-                None => {}
+                _ => {}
             }
         }
         Ok(())
@@ -247,14 +231,15 @@ fn is_ignorable_extension(extension: &Oid<'_>, is_critical: bool) -> bool {
 }
 
 fn is_trusted_issuer(roots: &[CertificateDer<'_>], issuer: &[u8; 32]) -> bool {
-    roots.iter().any(|root| {
-        x509_parser::parse_x509_certificate(root)
-            .is_ok_and(|(_, root)| issuer_digest(root.subject().as_raw()) == *issuer)
-    })
+    parse_roots(roots).any(|root| issuer_digest(root.subject().as_raw()) == *issuer)
+}
+
+fn parse_roots<'a>(roots: &'a [CertificateDer<'_>]) -> impl Iterator<Item = X509Certificate<'a>> {
+    roots.iter().filter_map(|der| x509_parser::parse_x509_certificate(der).ok()).map(|(_, root)| root)
 }
 
 /// The current revocation list, shared by all certificate checks. Clones are the same handle.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Revocations {
     revoked: Arc<watch::Sender<RevokedSet>>,
 }
@@ -269,12 +254,6 @@ pub(super) struct RevokedSet {
 impl RevokedSet {
     fn is_revoked(&self, certificate: &CertificateId) -> bool {
         self.list.is_revoked(certificate) || self.revoked_serials.contains(&certificate.serial())
-    }
-}
-
-impl Default for Revocations {
-    fn default() -> Self {
-        Self { revoked: Arc::new(watch::Sender::default()) }
     }
 }
 

@@ -15,6 +15,7 @@
 //! A new connection assumes 1 Mbit/s, and TCP's slow start after a pause does not shrink the buffer. `libc` supplies
 //! two flags for the socket.
 
+use super::socket::PollWrite;
 use socket2::SockRef;
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -70,19 +71,19 @@ impl PacedTcpStream {
     }
 
     /// Linux adds to an unsent packet, up to 64 KiB, without looking at the size of the buffer. `MSG_EOR` closes the packet.
-    fn poll_send(&self, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+    fn poll_send(&self, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> PollWrite {
         let flags = libc::MSG_EOR | libc::MSG_NOSIGNAL;
         loop {
             ready!(self.tcp.poll_write_ready(cx))?;
-            match self.tcp.try_io(Interest::WRITABLE, || SockRef::from(&self.tcp).send_vectored_with_flags(bufs, flags))
-            {
+            let send = || SockRef::from(&self.tcp).send_vectored_with_flags(bufs, flags);
+            match self.tcp.try_io(Interest::WRITABLE, send) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
                 sent => return Poll::Ready(sent),
             }
         }
     }
 
-    fn record_write_result(&mut self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+    fn record_write_result(&mut self, written: PollWrite) -> PollWrite {
         let size = match &written {
             Poll::Ready(Ok(bytes)) => self.buffer.record_write(*bytes, Instant::now()),
             Poll::Ready(Err(_)) => None,
@@ -110,15 +111,11 @@ impl AsyncRead for PacedTcpStream {
 }
 
 impl AsyncWrite for PacedTcpStream {
-    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> PollWrite {
         self.poll_write_vectored(cx, &[IoSlice::new(buf)])
     }
 
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bufs: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write_vectored(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> PollWrite {
         let bytes_max = self.buffer.bytes as usize / 4;
         let is_large = bufs.iter().map(|buf| buf.len()).sum::<usize>() > bytes_max;
         let written = match bufs.iter().find(|buf| !buf.is_empty()) {
@@ -142,6 +139,7 @@ impl AsyncWrite for PacedTcpStream {
 }
 
 /// Decides the size of a send buffer from the times at which it is full.
+#[derive(Default)]
 struct SendBuffer {
     bytes: u32,
     bytes_max: u32,
@@ -151,16 +149,17 @@ struct SendBuffer {
     /// `None` while the writer waits for room, because that wait is no pause.
     last_write: Option<Instant>,
     slow_start_until: Option<Instant>,
-    mode: BufferSizingMode,
+    mode: SizingMode,
     /// `None` after a change of size, because the next refill then says nothing about the link's rate.
     refill: Option<RefillInterval>,
     drained_bytes: u64,
     drained_time: Duration,
 }
 
-#[derive(Clone, Copy)]
-enum BufferSizingMode {
+#[derive(Clone, Copy, Default)]
+enum SizingMode {
     /// The buffer size follows the measured rate.
+    #[default]
     Following,
     /// The buffer can shrink no further.
     AtMinimum { since: Instant },
@@ -177,24 +176,13 @@ struct RefillInterval {
 
 impl SendBuffer {
     fn new(bytes_max: u32) -> Self {
-        Self {
-            bytes: BYTES_FIRST.min(bytes_max),
-            bytes_max,
-            first_write: None,
-            round_trip: None,
-            last_write: None,
-            slow_start_until: None,
-            mode: BufferSizingMode::Following,
-            refill: None,
-            drained_bytes: 0,
-            drained_time: Duration::ZERO,
-        }
+        Self { bytes: BYTES_FIRST.min(bytes_max), bytes_max, ..Self::default() }
     }
 
     /// Returns the size to begin with.
     fn record_round_trip(&mut self, round_trip: Duration) -> u32 {
         self.round_trip = Some(round_trip);
-        self.set(self.buffer_bytes_for_rate(RATE_FIRST).max(BYTES_FIRST), BufferSizingMode::Following)
+        self.set(self.buffer_bytes_for_rate(RATE_FIRST).max(BYTES_FIRST), SizingMode::Following)
     }
 
     /// Returns the time in which a full buffer should drain.
@@ -219,8 +207,8 @@ impl SendBuffer {
             refill.first_write.get_or_insert(now);
             refill.bytes += bytes as u64;
         }
-        let has_ended = matches!(self.mode, BufferSizingMode::Competing { until } if until <= now);
-        has_ended.then(|| self.set(BYTES_FIRST, BufferSizingMode::Following))
+        let has_ended = matches!(self.mode, SizingMode::Competing { until } if until <= now);
+        has_ended.then(|| self.set(BYTES_FIRST, SizingMode::Following))
     }
 
     /// Returns the new size when enough has been measured.
@@ -248,18 +236,16 @@ impl SendBuffer {
         let is_starting = self.slow_start_until.is_some_and(|until| now < until);
         let wanted = wanted.clamp(if is_starting { self.bytes } else { self.bytes / STEP_MAX }, self.bytes * STEP_MAX);
         let (bytes, mode) = match self.mode {
-            BufferSizingMode::Competing { .. } => (self.bytes, self.mode),
-            _ if wanted > BYTES_MIN => (wanted, BufferSizingMode::Following),
-            BufferSizingMode::Following => (BYTES_MIN, BufferSizingMode::AtMinimum { since: now }),
-            BufferSizingMode::AtMinimum { since } if now - since < YIELD_FOR => (BYTES_MIN, self.mode),
-            BufferSizingMode::AtMinimum { .. } => {
-                (BYTES_COMPETING, BufferSizingMode::Competing { until: now + COMPETE_FOR })
-            }
+            SizingMode::Competing { .. } => (self.bytes, self.mode),
+            _ if wanted > BYTES_MIN => (wanted, SizingMode::Following),
+            SizingMode::Following => (BYTES_MIN, SizingMode::AtMinimum { since: now }),
+            SizingMode::AtMinimum { since } if now - since < YIELD_FOR => (BYTES_MIN, self.mode),
+            SizingMode::AtMinimum { .. } => (BYTES_COMPETING, SizingMode::Competing { until: now + COMPETE_FOR }),
         };
         self.set(bytes, mode)
     }
 
-    fn set(&mut self, bytes: u32, mode: BufferSizingMode) -> u32 {
+    fn set(&mut self, bytes: u32, mode: SizingMode) -> u32 {
         (self.refill, self.drained_bytes, self.drained_time) = (None, 0, Duration::ZERO);
         (self.bytes, self.mode) = (bytes.clamp(BYTES_MIN, self.bytes_max), mode);
         self.bytes

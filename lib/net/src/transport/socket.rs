@@ -5,7 +5,6 @@ use super::dns;
 use super::race::race_staggered;
 use super::send_buffer::PacedTcpStream;
 use std::fmt;
-use std::future::Future;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -21,6 +20,9 @@ const ADDRESS_HEAD_START: Duration = Duration::from_millis(250);
 /// The largest TCP segment that fits the 1,280 bytes which every path must carry. Some routers, often those with PPPoE, silently
 /// drop larger packets. Heartbeats would pass and entries would not, so a leader would stay and commit nothing.
 const SEGMENT_BYTES_MAX: u32 = 1_220;
+
+/// The result of polling a write: the number of bytes written.
+pub(super) type PollWrite = Poll<io::Result<usize>>;
 
 /// A boxed future, for the methods of trait objects.
 pub type BoxedFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -167,10 +169,7 @@ impl Listener {
                 let (tcp, from) = listener.accept().await?;
                 Ok((Stream::from_tcp(tcp, from, None)?, from))
             }
-            Self::Foreign(port) => {
-                let (socket, from) = port.accept().await?;
-                Ok((Stream::Foreign(socket), from))
-            }
+            Self::Foreign(port) => port.accept().await.map(|(socket, from)| (Stream::Foreign(socket), from)),
         }
     }
 }
@@ -232,58 +231,41 @@ impl Socket for tokio_rustls::server::TlsStream<Stream> {
     }
 }
 
+/// Calls a method of the socket inside a [`Stream`], without dynamic dispatch for TCP.
+macro_rules! forward {
+    ($stream:expr, $method:ident($($argument:ident),*)) => {
+        match $stream {
+            Stream::Tcp(tcp) => Pin::new(tcp).$method($($argument),*),
+            Stream::Remote(line) => Pin::new(line).$method($($argument),*),
+            Stream::Foreign(socket) => Pin::new(socket).$method($($argument),*),
+        }
+    };
+}
+
 impl AsyncRead for Stream {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Tcp(tcp) => Pin::new(tcp).poll_read(cx, buf),
-            Self::Remote(line) => Pin::new(line).poll_read(cx, buf),
-            Self::Foreign(socket) => Pin::new(socket).poll_read(cx, buf),
-        }
+        forward!(self.get_mut(), poll_read(cx, buf))
     }
 }
 
 impl AsyncWrite for Stream {
-    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
-            Self::Tcp(tcp) => Pin::new(tcp).poll_write(cx, buf),
-            Self::Remote(line) => Pin::new(line).poll_write(cx, buf),
-            Self::Foreign(socket) => Pin::new(socket).poll_write(cx, buf),
-        }
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> PollWrite {
+        forward!(self.get_mut(), poll_write(cx, buf))
     }
 
-    fn poll_write_vectored(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bufs: &[IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
-            Self::Tcp(tcp) => Pin::new(tcp).poll_write_vectored(cx, bufs),
-            Self::Remote(line) => Pin::new(line).poll_write_vectored(cx, bufs),
-            Self::Foreign(socket) => Pin::new(socket).poll_write_vectored(cx, bufs),
-        }
+    fn poll_write_vectored(self: Pin<&mut Self>, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> PollWrite {
+        forward!(self.get_mut(), poll_write_vectored(cx, bufs))
     }
 
     fn is_write_vectored(&self) -> bool {
-        match self {
-            Self::Tcp(tcp) => tcp.is_write_vectored(),
-            Self::Remote(line) => line.is_write_vectored(),
-            Self::Foreign(socket) => socket.is_write_vectored(),
-        }
+        forward!(self, is_write_vectored())
     }
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Tcp(tcp) => Pin::new(tcp).poll_flush(cx),
-            Self::Remote(line) => Pin::new(line).poll_flush(cx),
-            Self::Foreign(socket) => Pin::new(socket).poll_flush(cx),
-        }
+        forward!(self.get_mut(), poll_flush(cx))
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Tcp(tcp) => Pin::new(tcp).poll_shutdown(cx),
-            Self::Remote(line) => Pin::new(line).poll_shutdown(cx),
-            Self::Foreign(socket) => Pin::new(socket).poll_shutdown(cx),
-        }
+        forward!(self.get_mut(), poll_shutdown(cx))
     }
 }

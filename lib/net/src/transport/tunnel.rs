@@ -6,7 +6,7 @@
 //! caller ══════════ its own mutual TLS and HTTP/2, through the relay ══════════► node
 //! ```
 
-use super::channel::{ClientConnection, ClientTls, ConnectError};
+use super::channel::{ClientConnection, ClientTls, ConnectError, ConnectResult};
 use super::socket::Stream;
 use super::verify::ExpectedServer;
 use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
@@ -25,11 +25,7 @@ const MESSAGE_BYTES_MAX: u16 = 512;
 ///
 /// # Errors
 /// The handshake fails.
-pub async fn start_tunnel_tls(
-    tls: &ClientTls,
-    stream: Stream,
-    node: ExpectedServer,
-) -> Result<ClientConnection, ConnectError> {
+pub async fn start_tunnel_tls(tls: &ClientTls, stream: Stream, node: ExpectedServer) -> ConnectResult {
     tls.handshake(stream, node, ALPN_TUNNEL).await
 }
 

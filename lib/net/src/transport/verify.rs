@@ -2,18 +2,20 @@
 //! A check of the identity replaces the usual check of the host name.
 
 use super::certificate::{Leaf, LeafError};
-use super::crypto_provider;
 use super::revocation::Revocations;
 use super::time_floor::TimeFloor;
-use crate::identity::{Identity, Slug};
+use crate::identity::Slug;
 use plantao_text::{Phrase, text};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
-use rustls::{CertificateError, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme};
+use rustls::{CertificateError, DigitallySignedStruct as Signature, Error, OtherError, RootCertStore, SignatureScheme};
 use std::sync::Arc;
+
+/// The result of checking a signature in a handshake.
+pub(super) type Verdict = Result<HandshakeSignatureValid, Error>;
 
 /// The node that a client expects at the other end of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -54,43 +56,24 @@ pub enum ServerRefused {
 /// Verifies a server's chain with webpki, and then its identity.
 #[derive(Debug)]
 pub(super) struct NodeVerifier {
-    roots: Arc<RootCertStore>,
-    revocations: Revocations,
-    floor: TimeFloor,
-    algorithms: WebPkiSupportedAlgorithms,
-    cluster: Slug,
-    expected: ExpectedServer,
+    pub(super) roots: Arc<RootCertStore>,
+    pub(super) revocations: Revocations,
+    pub(super) floor: TimeFloor,
+    pub(super) algorithms: WebPkiSupportedAlgorithms,
+    pub(super) cluster: Slug,
+    pub(super) expected: ExpectedServer,
 }
 
 impl NodeVerifier {
-    pub(super) fn new(
-        roots: Arc<RootCertStore>,
-        revocations: Revocations,
-        floor: TimeFloor,
-        cluster: Slug,
-        expected: ExpectedServer,
-    ) -> Self {
-        Self {
-            roots,
-            revocations,
-            floor,
-            algorithms: crypto_provider().signature_verification_algorithms,
-            cluster,
-            expected,
-        }
-    }
-
     fn check_identity(&self, leaf: &CertificateDer<'_>) -> Result<(), ServerRefused> {
         let leaf = Leaf::from_der(leaf).map_err(ServerRefused::Leaf)?;
         if *leaf.identity.cluster() != self.cluster {
             return Err(ServerRefused::OtherCluster);
         }
-        let Identity::Node { id, .. } = leaf.identity else {
-            return Err(ServerRefused::NotANode);
-        };
+        let found = leaf.identity.node_id().ok_or(ServerRefused::NotANode)?;
         match self.expected {
-            ExpectedServer::Node(expected) if expected != id => {
-                Err(ServerRefused::UnexpectedNode { expected, found: id })
+            ExpectedServer::Node(expected) if expected != found => {
+                Err(ServerRefused::UnexpectedNode { expected, found })
             }
             _ => Ok(()),
         }
@@ -121,22 +104,12 @@ impl ServerCertVerifier for NodeVerifier {
         Ok(ServerCertVerified::assertion())
     }
 
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, cert, dss, &self.algorithms)
+    fn verify_tls12_signature(&self, message: &[u8], cert: &CertificateDer<'_>, signature: &Signature) -> Verdict {
+        verify_tls12_signature(message, cert, signature, &self.algorithms)
     }
 
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, cert, dss, &self.algorithms)
+    fn verify_tls13_signature(&self, message: &[u8], cert: &CertificateDer<'_>, signature: &Signature) -> Verdict {
+        verify_tls13_signature(message, cert, signature, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

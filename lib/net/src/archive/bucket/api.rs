@@ -6,9 +6,8 @@ use bytes::Bytes;
 use data_encoding::BASE64;
 use futures_util::TryStreamExt as _;
 use http::{Method, StatusCode};
-use object_store::ClientOptions;
 use object_store::aws::{AwsAuthorizer, AwsCredentialProvider};
-use object_store::client::{HttpClient, HttpConnector as _, HttpRequestBody, ReqwestConnector};
+use object_store::client::{HttpClient, HttpRequestBody};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use plantao_text::{Phrase, Text, text};
 use std::time::Duration;
@@ -42,22 +41,13 @@ impl CallError {
 
 pub(super) struct S3Api {
     /// The bucket's URL.
-    url: String,
-    region: String,
-    credentials: AwsCredentialProvider,
-    client: HttpClient,
+    pub(super) url: String,
+    pub(super) region: String,
+    pub(super) credentials: AwsCredentialProvider,
+    pub(super) client: HttpClient,
 }
 
 impl S3Api {
-    pub(super) fn new(
-        url: String,
-        region: String,
-        credentials: AwsCredentialProvider,
-        options: &ClientOptions,
-    ) -> Result<Self, BoxError> {
-        Ok(Self { url, region, credentials, client: ReqwestConnector::default().connect(options)? })
-    }
-
     /// Sends a GET request for the object `key`, or for the bucket if `key` is empty.
     pub(super) async fn get(&self, key: &str, query: &[(&str, &str)]) -> Result<String, CallError> {
         self.send_with_retries(Method::GET, &self.uri(key, query), Bytes::new()).await
@@ -70,8 +60,7 @@ impl S3Api {
     fn uri(&self, key: &str, query: &[(&str, &str)]) -> String {
         let parts = key.split('/').filter(|part| !part.is_empty());
         let path: String = parts.map(|part| format!("/{}", percent_encode(part))).collect();
-        let query: Vec<String> =
-            query.iter().map(|(name, value)| format!("{name}={}", percent_encode(value))).collect();
+        let query = Vec::from_iter(query.iter().map(|(name, value)| format!("{name}={}", percent_encode(value))));
         format!("{}{path}?{}", self.url, query.join("&"))
     }
 

@@ -20,13 +20,13 @@ fn lifecycle_warnings(rules: &str, prefix: &str) -> Vec<BucketWarning> {
     let (archive, images) = (format!("{prefix}archive/"), format!("{prefix}chunks/"));
     let mut warnings = Vec::new();
     for (nth, body) in xml::elements(rules, "Rule").enumerate() {
+        let field = |name| xml::element_text(&body, name);
         // A rule with a tag filter is harmless, because no backup file has a tag. A size filter may match any file.
-        if xml::element_text(&body, "Status").as_deref() != Some("Enabled") || xml::element_text(&body, "Key").is_some()
-        {
+        if field("Status").as_deref() != Some("Enabled") || field("Key").is_some() {
             continue;
         }
         let rule = || xml::display_text(&body, "ID").map_or_else(|| format!("#{}", nth + 1), |id| format!("\"{id}\""));
-        let filter = xml::element_text(&body, "Prefix").unwrap_or_default();
+        let filter = field("Prefix").unwrap_or_default();
         let covers = |folder: &str| folder.starts_with(&filter) || filter.starts_with(folder);
         let expires = xml::elements(&body, "Expiration").any(|when| {
             xml::element_number(&when, "Days").is_some_and(|days| days > 0)

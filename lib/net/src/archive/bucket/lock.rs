@@ -57,10 +57,8 @@ impl Bucket {
         };
         let weak = (lock.mode != COMPLIANCE).then(|| BucketWarning::WeakLock { mode: lock.mode.clone() });
         let images = match self.extend_chunk_locks(&lock, goal_ms(now_ms)).await {
-            Ok(mode) => {
-                let mode = mode.filter(|mode| weak.is_none() && mode != COMPLIANCE);
-                mode.map(|mode| BucketWarning::WeakImageLocks { mode })
-            }
+            Ok(Some(mode)) if weak.is_none() && mode != COMPLIANCE => Some(BucketWarning::WeakImageLocks { mode }),
+            Ok(_) => None,
             Err(error) => Some(not_renewed(error)),
         };
         let short = (lock.days < DEFAULT_RETENTION_DAYS_MIN).then_some(BucketWarning::ShortLock { days: lock.days });

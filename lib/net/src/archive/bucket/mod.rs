@@ -22,6 +22,7 @@ use api::{CallError, S3Api};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
+use object_store::client::{HttpConnector as _, ReqwestConnector};
 use object_store::path::Path;
 use object_store::{ClientOptions, GetOptions, ObjectStore as _, ObjectStoreExt as _, RetryConfig};
 use std::collections::BTreeMap;
@@ -53,7 +54,7 @@ impl Bucket {
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         // Without access keys, `object_store` would ask a cloud's metadata service, which a clinic's server does not have.
         let (Some(key), Some(secret)) = (variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")) else {
-            return Err(Error::UnsuitableLocation { location: name, why: UnsuitableLocation::NoCredentials });
+            return Err(Error::unsuitable(name, UnsuitableLocation::NoCredentials));
         };
         let region = variable("AWS_REGION").or_else(|| variable("AWS_DEFAULT_REGION")).unwrap_or("sa-east-1".into());
         let endpoint = variable("AWS_ENDPOINT_URL").or_else(|| variable("AWS_ENDPOINT"));
@@ -84,7 +85,8 @@ impl Bucket {
             builder = builder.with_token(token);
         }
         let store = builder.build().map_err(|error| invalid(error.into()))?;
-        let api = S3Api::new(url, region, store.credentials().clone(), &options).map_err(invalid)?;
+        let client = ReqwestConnector::default().connect(&options).map_err(|error| invalid(error.into()))?;
+        let api = S3Api { url, region, credentials: store.credentials().clone(), client };
         Ok(Self { store, name, prefix, api, is_claimed: AtomicBool::new(false), read_problems: Mutex::default() })
     }
 
@@ -106,7 +108,7 @@ impl Bucket {
     }
 
     fn cold_storage_error(&self) -> Error {
-        Error::UnsuitableLocation { location: self.name.clone(), why: UnsuitableLocation::ColdStorage }
+        Error::unsuitable(&self.name, UnsuitableLocation::ColdStorage)
     }
 
     /// Downloads the given version of a file, or the current version if `version` is `None`.
@@ -145,11 +147,8 @@ impl ArchiveSource for Bucket {
 #[tonic::async_trait]
 impl ArchiveBackend for Bucket {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
-        self.store
-            .put(&self.object_key(path)?, bytes.into())
-            .await
-            .map(drop)
-            .map_err(|error| self.io_error(path, error))
+        let key = self.object_key(path)?;
+        self.store.put(&key, bytes.into()).await.map(drop).map_err(|error| self.io_error(path, error))
     }
 
     async fn remove(&self, path: &str) -> Result<(), Error> {
@@ -171,9 +170,8 @@ impl ArchiveBackend for Bucket {
             }
         }
         // If old versions are unreadable, an empty listing does not prove "no archive": a thief may have deleted the files.
-        let unread =
-            self.read_problems().unreadable_versions_warning().filter(|_| files.is_empty() && folder == "archive");
-        match unread.filter(|_| !self.is_claimed.load(Ordering::Relaxed)) {
+        let unread = self.read_problems().unreadable_versions_warning();
+        match unread.filter(|_| files.is_empty() && folder == "archive" && !self.is_claimed.load(Ordering::Relaxed)) {
             Some(unread) => Err(self.io_error(folder, unread)),
             None => Ok(files),
         }
@@ -181,10 +179,7 @@ impl ArchiveBackend for Bucket {
 
     async fn lock_for_writing(&self) -> Result<Option<std::fs::File>, Error> {
         if self.default_retention().await.map_err(|error| self.io_error("", error))?.days < KEPT_DAYS_MIN {
-            return Err(Error::UnsuitableLocation {
-                location: self.name.clone(),
-                why: UnsuitableLocation::NoObjectLock,
-            });
+            return Err(Error::unsuitable(&self.name, UnsuitableLocation::NoObjectLock));
         }
         self.is_claimed.store(true, Ordering::Relaxed);
         Ok(None)
@@ -195,11 +190,8 @@ impl ArchiveBackend for Bucket {
         warnings.extend(self.extend_image_locks(now_ms).await);
         // `extend_image_locks` has already warned if the access key may not list versions.
         let files = self.list_versions_if_allowed("").await?.unwrap_or_default();
-        if files.values().any(versions::ObjectVersions::is_cold) {
-            Err(self.cold_storage_error())
-        } else {
-            Ok(warnings)
-        }
+        let is_cold = files.values().any(versions::ObjectVersions::is_cold);
+        if is_cold { Err(self.cold_storage_error()) } else { Ok(warnings) }
     }
 
     fn read_warnings(&self) -> Vec<BucketWarning> {

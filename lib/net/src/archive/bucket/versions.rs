@@ -30,6 +30,8 @@ const PAGES_MAX: usize = 100_000;
 /// Pruning deletes a head only if another head is this much younger. One day is subtracted for clock skew.
 const PRUNED_AFTER_MS: i64 = (KEPT_DAYS_MIN as i64 - 1) * DAY_MS;
 
+type VersionsByPath = BTreeMap<String, ObjectVersions>;
+
 /// An object version that has content, unlike a delete marker.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct ObjectVersion {
@@ -128,10 +130,7 @@ impl Bucket {
     }
 
     /// Returns `None` if the access key may not list versions. Such a key can still restore from an unattacked bucket.
-    pub(super) async fn list_versions_if_allowed(
-        &self,
-        start: &str,
-    ) -> Result<Option<BTreeMap<String, ObjectVersions>>, Error> {
+    pub(super) async fn list_versions_if_allowed(&self, start: &str) -> Result<Option<VersionsByPath>, Error> {
         if self.read_problems().refusal.is_some() {
             return Ok(None);
         }
@@ -146,7 +145,7 @@ impl Bucket {
     }
 
     /// All versions of the files whose paths begin with `start`.
-    pub(super) async fn list_versions(&self, start: &str) -> Result<BTreeMap<String, ObjectVersions>, CallError> {
+    pub(super) async fn list_versions(&self, start: &str) -> Result<VersionsByPath, CallError> {
         let prefix = format!("{}{start}", self.prefix);
         let mut by_path = BTreeMap::new();
         let mut after = [String::new(), String::new()];
@@ -175,22 +174,17 @@ fn is_denied(error: &Error) -> bool {
     source.get_ref().and_then(|cause| cause.downcast_ref::<CallError>()).is_some_and(CallError::is_permanent)
 }
 
-fn parse_versions_page(page: &str, prefix: &str, by_path: &mut BTreeMap<String, ObjectVersions>) {
+fn parse_versions_page(page: &str, prefix: &str, by_path: &mut VersionsByPath) {
     let path_and_time = |element: &str| {
         let path = xml::element_text(element, "Key")?.strip_prefix(prefix)?.to_owned();
         Some((path, parse_rfc3339(&xml::element_text(element, "LastModified")?).ok()?))
     };
     for element in xml::elements(page, "Version") {
-        let (Some((path, written_ms)), Some(id)) = (path_and_time(&element), xml::element_text(&element, "VersionId"))
-        else {
-            continue;
-        };
+        let Some((path, written_ms)) = path_and_time(&element) else { continue };
+        let Some(id) = xml::element_text(&element, "VersionId") else { continue };
         let bytes = xml::element_text(&element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
-        let version = ObjectVersion {
-            id,
-            entry: FileMetadata { bytes, written_ms },
-            is_cold: mentions_cold_storage_class(&element),
-        };
+        let is_cold = mentions_cold_storage_class(&element);
+        let version = ObjectVersion { id, entry: FileMetadata { bytes, written_ms }, is_cold };
         by_path.entry(path).or_default().versions.push(version);
     }
     for element in xml::elements(page, "DeleteMarker") {
@@ -202,18 +196,15 @@ fn parse_versions_page(page: &str, prefix: &str, by_path: &mut BTreeMap<String, 
 }
 
 /// Returns the oldest version of each file, except for heads that pruning deleted.
-fn files_not_pruned(list_versions: BTreeMap<String, ObjectVersions>) -> BTreeMap<String, FileMetadata> {
+fn files_not_pruned(list_versions: VersionsByPath) -> BTreeMap<String, FileMetadata> {
     let first = |object_versions: &ObjectVersions| Some(object_versions.versions.last()?.entry);
     let heads = list_versions.iter().filter(|(path, _)| split_head_path(path).is_some());
-    let heads_ms: BTreeSet<i64> =
-        heads.filter_map(|(_, object_versions)| Some(first(object_versions)?.written_ms)).collect();
+    let heads_ms: BTreeSet<i64> = heads.filter_map(|(_, versions)| Some(first(versions)?.written_ms)).collect();
     let listed = |(path, object_versions): (String, ObjectVersions)| {
         let entry = first(&object_versions)?;
         // Pruning follows the upload of a head. So a head was not pruned if no much younger head existed at its deletion.
         let younger_ms = heads_ms.range(entry.written_ms.saturating_add(PRUNED_AFTER_MS)..).next();
-        let was_due = younger_ms
-            .zip(object_versions.deleted_ms)
-            .is_some_and(|(younger_ms, deleted_ms)| *younger_ms <= deleted_ms);
+        let was_due = younger_ms.is_some_and(|younger_ms| Some(*younger_ms) <= object_versions.deleted_ms);
         let is_pruned = object_versions.is_hidden && was_due && split_head_path(&path).is_some();
         (!is_pruned).then_some((path, entry))
     };

@@ -112,12 +112,9 @@ impl Catalog {
         });
         // `sha256sum` refuses a list that has only comments, so each erasure list also has a line for the grant file.
         let [(grant_path, grant), ..] = head.grant.openssl_files();
-        let of_erasures = head.erased.chunks(LIST_FILES_MAX).map(|keys| {
-            keys.iter()
-                .map(ErasedKey::line)
-                .chain([sums::checksum_line(&sha256(&grant), grant_path)])
-                .collect::<String>()
-        });
+        let grant_line = sums::checksum_line(&sha256(&grant), grant_path);
+        let erasure_list = |keys: &[ErasedKey]| String::from_iter(keys.iter().map(ErasedKey::line)) + &grant_line;
+        let of_erasures = head.erased.chunks(LIST_FILES_MAX).map(erasure_list);
         for list in of_files.chain(of_erasures) {
             let digest = sha256(list.as_bytes());
             text.push_str(&sums::checksum_line(&digest, &sums::list_path(&digest)));
@@ -125,7 +122,12 @@ impl Catalog {
         }
         index.push((signature_path(&head.path()), signer.sign(text.as_bytes()).into()));
         index.push((head.path(), text.into()));
-        Self { head, files, lost_lists: Vec::new(), lengths, is_set_aside: false, index }
+        Self { files, lengths, index, ..Self::without_files(head) }
+    }
+
+    fn without_files(head: ArchiveHead) -> Self {
+        let (files, lengths) = Default::default();
+        Self { head, files, lost_lists: Vec::new(), lengths, is_set_aside: false, index: Vec::new() }
     }
 
     /// Reads the head at `path` of a series, and its lists.
@@ -146,14 +148,7 @@ impl Catalog {
         }
         let damaged = || Error::Damaged { path: format!("{series}/{path}") };
         let (head, text, signature) = signed_head.ok_or_else(damaged)?;
-        let mut catalog = Self {
-            head,
-            files: BTreeMap::new(),
-            lost_lists: Vec::new(),
-            lengths: BTreeMap::new(),
-            is_set_aside: false,
-            index: Vec::new(),
-        };
+        let mut catalog = Self::without_files(head);
         for sums::ChecksumEntry { digest, path, .. } in sums::parse_checksum_list(&text).ok_or_else(damaged)? {
             if path == sums::list_path(&digest) {
                 catalog.load_list(from, series, &digest).await?;

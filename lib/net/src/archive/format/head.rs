@@ -193,6 +193,7 @@ impl ArchiveHead {
     /// Parses a head. Returns `None` unless the node in the head's grant signed exactly these bytes.
     pub(crate) fn parse(bytes: &[u8], signature: &[u8]) -> Option<Self> {
         let text = std::str::from_utf8(bytes).ok()?;
+        let former_key = |line| from_hex(header_field(line, "former-key")?).map(PublicKey);
         Some(Self {
             grant: SignedArchivePermit::parse(text).filter(|grant| grant.node_key.verifies(bytes, signature))?,
             recovery_slot: HEXLOWER.decode(header_field(text, "recovery-slot")?.as_bytes()).ok()?,
@@ -201,10 +202,7 @@ impl ArchiveHead {
             images: header_field(text, "images").map_or(Some(0), |count| count.parse().ok())?,
             sequence: header_field(text, "sequence")?.parse().ok()?,
             until_ms: parse_rfc3339(header_field(text, "until")?).ok()?,
-            former_keys: text
-                .lines()
-                .filter_map(|line| from_hex(header_field(line, "former-key")?).map(PublicKey))
-                .collect(),
+            former_keys: text.lines().filter_map(former_key).collect(),
             erased: Vec::new(),
         })
     }

@@ -7,10 +7,10 @@ use super::sums::{from_hex, sha256};
 use crate::id::Id;
 use crate::time::{format_rfc3339, parse_rfc3339};
 use data_encoding::HEXLOWER;
-use std::fmt;
 
 /// Names a timeline; shown in hexadecimal digits.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, derive_more::Display)]
+#[display("{}", HEXLOWER.encode(_0))]
 pub struct TimelineId([u8; 6]);
 
 impl TimelineId {
@@ -23,12 +23,6 @@ impl TimelineId {
     /// Returns the id of a cluster's first timeline.
     pub fn first(cluster: Id) -> Self {
         Self::derive_from(cluster.as_bytes())
-    }
-}
-
-impl fmt::Display for TimelineId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&HEXLOWER.encode(&self.0))
     }
 }
 
@@ -53,9 +47,8 @@ impl Fork {
     pub fn to_head_line(&self) -> String {
         let Self { timeline, incarnation, index, at_ms, parent_last_index } = self;
         let at = format_rfc3339(*at_ms).unwrap_or_default();
-        let parent_last_index =
-            parent_last_index.map(|parent_last_index| format!(" known {parent_last_index}")).unwrap_or_default();
-        format!("# history {timeline} incarnation {incarnation} after {index} at {at}{parent_last_index}\n")
+        let known = parent_last_index.map(|index| format!(" known {index}")).unwrap_or_default();
+        format!("# history {timeline} incarnation {incarnation} after {index} at {at}{known}\n")
     }
 
     /// The inverse of [`Self::to_head_line`]; `None` for every other line.
@@ -70,11 +63,7 @@ impl Fork {
             incarnation: incarnation.parse().ok()?,
             index: index.parse().ok()?,
             at_ms: parse_rfc3339(at).ok()?,
-            parent_last_index: if let ["known", parent_last_index, ..] = rest {
-                Some(parent_last_index.parse().ok()?)
-            } else {
-                None
-            },
+            parent_last_index: if let ["known", index, ..] = rest { Some(index.parse().ok()?) } else { None },
         })
     }
 }

@@ -2,7 +2,6 @@
 
 use data_encoding::HEXLOWER;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
-use std::fmt;
 
 /// The DER of a SubjectPublicKeyInfo up to the key (RFC 8410).
 const SPKI_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
@@ -24,10 +23,8 @@ impl ArchiveSigner {
     /// Derives another key, which only this key's holder can compute. Its seed is the digest of a signature that stays secret.
     #[must_use]
     pub fn derive(&self, label: &[u8]) -> Self {
-        Self::from_seed(&blake3::derive_key(
-            "plantao 2026-12 derived signer",
-            &self.sign(&[b"derive ", label].concat()),
-        ))
+        let signature = self.sign(&[b"derive ", label].concat());
+        Self::from_seed(&blake3::derive_key("plantao 2026-12 derived signer", &signature))
     }
 
     /// Returns a detached signature of 64 bytes.
@@ -37,7 +34,8 @@ impl ArchiveSigner {
 }
 
 /// A public key; shown in hexadecimal digits.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, derive_more::Display)]
+#[display("{}", HEXLOWER.encode(_0))]
 pub struct PublicKey(pub [u8; 32]);
 
 impl PublicKey {
@@ -53,11 +51,5 @@ impl PublicKey {
     /// The content of a `.pub` file.
     pub fn pem(&self) -> String {
         crate::system::files::encode_pem("PUBLIC KEY", &[SPKI_PREFIX.as_slice(), &self.0].concat())
-    }
-}
-
-impl fmt::Display for PublicKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&HEXLOWER.encode(&self.0))
     }
 }

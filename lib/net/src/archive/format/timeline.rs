@@ -111,10 +111,9 @@ impl Timeline {
 
     /// Whether `other` is an ancestor that got no further entries after this timeline forked from it.
     fn continues(&self, other: &Self) -> bool {
-        self.fork_point_from(other).is_some_and(|ForkPoint { index, parent_last_index, at_ms }| match parent_last_index
-        {
+        self.fork_point_from(other).is_some_and(|fork| match fork.parent_last_index {
             Some(parent_last_index) => other.last_index() <= parent_last_index,
-            None => Some(other.last_index()) <= index || other.until_ms() <= at_ms,
+            None => Some(other.last_index()) <= fork.index || other.until_ms() <= fork.at_ms,
         })
     }
 }
@@ -158,11 +157,8 @@ impl Timelines {
         let mut catalogs: Vec<Catalog> = catalogs.into_iter().collect();
         // Catalogs with a timeline id come first, so that the others can join them. Otherwise the oldest series supplies the id.
         catalogs.sort_by_cached_key(|one| {
-            (
-                one.head.timeline().is_none(),
-                one.timeline_files().map(|file| file.time_ms).min(),
-                one.head.series_folder(),
-            )
+            let first_ms = one.timeline_files().map(|file| file.time_ms).min();
+            (one.head.timeline().is_none(), first_ms, one.head.series_folder())
         });
         let mut all: Vec<Timeline> = Vec::new();
         for catalog in catalogs {
@@ -172,14 +168,12 @@ impl Timelines {
                 Some(id) => timeline.id == id,
                 None => timeline.incarnation() == head.incarnation && !timeline.contradicts(&catalog),
             };
-            match all.iter_mut().find(belongs) {
-                Some(timeline) => timeline.catalogs.push(catalog),
-                None => {
-                    let derived =
-                        || TimelineId::derive_from(format!("{} {}", head.series_folder(), head.incarnation).as_bytes());
-                    let id = named.unwrap_or_else(derived);
-                    all.push(Timeline { id, has_stated_id: named.is_some(), catalogs: vec![catalog] });
-                }
+            if let Some(timeline) = all.iter_mut().find(belongs) {
+                timeline.catalogs.push(catalog);
+            } else {
+                let label = format!("{} {}", head.series_folder(), head.incarnation);
+                let id = named.unwrap_or_else(|| TimelineId::derive_from(label.as_bytes()));
+                all.push(Timeline { id, has_stated_id: named.is_some(), catalogs: vec![catalog] });
             }
         }
         for timeline in &mut all {
@@ -197,8 +191,7 @@ impl Timelines {
     /// Returns the timelines that a restore can choose from: those that are not set aside, and that no other timeline continues.
     pub fn restorable_branches(&self) -> Vec<&Timeline> {
         let is_all_aside = self.all.iter().all(Timeline::is_set_aside);
-        let in_use: Vec<&Timeline> =
-            self.all.iter().filter(|timeline| is_all_aside || !timeline.is_set_aside()).collect();
+        let in_use = Vec::from_iter(self.all.iter().filter(|timeline| is_all_aside || !timeline.is_set_aside()));
         in_use.iter().copied().filter(|one| !in_use.iter().any(|other| other.continues(one))).collect()
     }
 
@@ -233,18 +226,15 @@ impl Timelines {
         for ancestor in &self.all {
             let Some(ForkPoint { at_ms, .. }) = chosen.fork_point_from(ancestor) else { continue };
             let before = ancestor.periods().into_iter().filter(|period| period.from_ms <= at_ms);
-            ancestry.push((
-                ancestor,
-                before.map(|period| RestorablePeriod { to_ms: period.to_ms.min(at_ms), ..period }).collect(),
-            ));
+            let periods = before.map(|period| RestorablePeriod { to_ms: period.to_ms.min(at_ms), ..period });
+            ancestry.push((ancestor, periods.collect()));
         }
         ancestry
     }
 
     /// Returns the restorable periods of `chosen` and its ancestors, oldest first.
     pub fn periods(&self, chosen: &Timeline) -> Vec<RestorablePeriod> {
-        let mut all: Vec<RestorablePeriod> =
-            self.ancestry(chosen).into_iter().flat_map(|(_, periods)| periods).collect();
+        let mut all = Vec::from_iter(self.ancestry(chosen).into_iter().flat_map(|(_, periods)| periods));
         all.sort_by_key(|period| period.from_ms);
         all
     }
@@ -273,9 +263,7 @@ impl Timelines {
 
     /// Drops damaged files from the catalogs, so that the periods cover only restorable times.
     pub(crate) fn drop_damaged_files(&mut self, damaged: &[String]) {
-        self.all
-            .iter_mut()
-            .flat_map(|timeline| &mut timeline.catalogs)
-            .for_each(|catalog| catalog.forget_files(damaged));
+        let catalogs = self.all.iter_mut().flat_map(|timeline| &mut timeline.catalogs);
+        catalogs.for_each(|catalog| catalog.forget_files(damaged));
     }
 }
