@@ -8,20 +8,17 @@ fn relay_node(cluster: &RunbookCluster) -> Option<&RunbookNode> {
 
 /// Returns the caveat that follows the sentence about how many voters may fail.
 pub(super) fn relay_caveat(cluster: &RunbookCluster) -> String {
-    let sentence =
-        |relay: &RunbookNode| format!(", **menos {}**: as unidades só se alcançam por meio dele", relay.name);
-    relay_node(cluster).map(sentence).unwrap_or_default()
+    let Some(RunbookNode { name, .. }) = relay_node(cluster) else { return String::new() };
+    format!(", **menos {name}**: as unidades só se alcançam por meio dele")
 }
 
 /// Returns the warning at the top of the page about a lost majority.
 pub(super) fn recovery_warning(cluster: &RunbookCluster) -> String {
-    let sentence = |RunbookNode { name, .. }: &RunbookNode| {
-        format!(
-            "**Antes de tudo: {name} responde?** Sem ele as unidades não se enxergam, e parecem paradas mesmo funcionando. Nesse \
-             caso siga `queda-{name}.md`, e não o passo 2 abaixo, que jogaria fora o que só as outras unidades têm.\n\n"
-        )
-    };
-    relay_node(cluster).map(sentence).unwrap_or_default()
+    let Some(RunbookNode { name, .. }) = relay_node(cluster) else { return String::new() };
+    format!(
+        "**Antes de tudo: {name} responde?** Sem ele as unidades não se enxergam, e parecem paradas mesmo funcionando. Nesse \
+         caso siga `queda-{name}.md`, e não o passo 2 abaixo, que jogaria fora o que só as outras unidades têm.\n\n"
+    )
 }
 
 pub(super) fn lost_relay_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {

@@ -205,9 +205,8 @@ async fn earliest_ms(location: &ArchiveLocation, survey: &SeriesListing) -> Resu
     let mut earliest_ms = i64::MAX;
     for (series, path) in BTreeSet::from_iter(survey.entries.keys().filter_map(|path| split_head_path(path))) {
         let catalog = Catalog::load(location, series, path).await?;
-        let from_ms =
-            catalog.restorable_periods().first().filter(|_| catalog.lost_lists.is_empty()).map(|period| period.from_ms);
-        earliest_ms = earliest_ms.min(from_ms.unwrap_or(i64::MIN));
+        let first = catalog.restorable_periods().into_iter().next().filter(|_| catalog.lost_lists.is_empty());
+        earliest_ms = earliest_ms.min(first.map_or(i64::MIN, |period| period.from_ms));
     }
     Ok(earliest_ms)
 }

@@ -10,7 +10,9 @@ use std::path::{Path, PathBuf};
 /// Who may read a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FileReadPermission {
+    /// Mode 0600.
     Owner = 0o600,
+    /// Mode 0644.
     Everybody = 0o644,
 }
 

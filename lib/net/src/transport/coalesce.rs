@@ -9,7 +9,7 @@
 //! HTTP/2 flushes each time it polls an open connection, so no bytes stay in the buffer. It does not do so before the
 //! peer has sent something, and until then writes are not coalesced.
 
-use super::socket::PollWrite;
+use super::PollWrite;
 use bytes::{Buf, BytesMut};
 use std::fmt;
 use std::io::{self, IoSlice};

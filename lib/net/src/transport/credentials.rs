@@ -5,6 +5,7 @@
 use super::certificate::{Fingerprint, Leaf, LeafError};
 use super::clock::format_time;
 use super::{crypto_provider, unix_seconds};
+use CredentialsFile::{Certificate, Key, Roots};
 use plantao_text::{Phrase, text};
 use rustls::pki_types::pem::{self, PemObject as _, SectionKind};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -163,9 +164,9 @@ impl fmt::Debug for Credentials {
 impl Credentials {
     /// Reads and checks the three files as of `now`. Blocks for three small reads.
     pub fn load(paths: &CredentialsPaths, now: SystemTime) -> Result<Self, CredentialsError> {
-        let certificate = read(CredentialsFile::Certificate, &paths.certificate)?;
-        let key = read(CredentialsFile::Key, &paths.key)?;
-        let roots = read(CredentialsFile::Roots, &paths.roots)?;
+        let certificate = read(Certificate, &paths.certificate)?;
+        let key = read(Key, &paths.key)?;
+        let roots = read(Roots, &paths.roots)?;
         Self::from_pem(&certificate, &key, &roots, now)
     }
 
@@ -188,13 +189,13 @@ impl Credentials {
     /// Checks three PEM texts as of `now`. Never panics, whatever the bytes.
     pub fn from_pem(certificate: &[u8], key: &[u8], roots: &[u8], now: SystemTime) -> Result<Self, CredentialsError> {
         let seconds = unix_seconds(now);
-        let chain = parse_certificates(CredentialsFile::Certificate, certificate, CHAIN_CERTIFICATES_MAX)?;
+        let chain = parse_certificates(Certificate, certificate, CHAIN_CERTIFICATES_MAX)?;
         let key = parse_private_key(key)?;
         let (roots, root_certificates) = root_store(roots, seconds)?;
         let fingerprints: Vec<u8> =
             root_certificates.iter().flat_map(|der| *Fingerprint::of_der(der).as_bytes()).collect();
         let roots_digest = *Fingerprint::of_der(&fingerprints).as_bytes();
-        let first = chain.first().ok_or(CredentialsError::Empty(CredentialsFile::Certificate))?;
+        let first = chain.first().ok_or(CredentialsError::Empty(Certificate))?;
         let leaf = Leaf::from_der(first).map_err(CredentialsError::Leaf)?;
         if leaf.is_expired(seconds) {
             return Err(CredentialsError::Expired { not_after: leaf.not_after, now: seconds });
@@ -220,7 +221,7 @@ impl Credentials {
 
     /// The same certificate and key, trusting the roots in this file as of `now`.
     pub(crate) fn with_roots(self, roots: &Path, now: SystemTime) -> Result<Self, CredentialsError> {
-        let (roots, root_certificates) = root_store(&read(CredentialsFile::Roots, roots)?, unix_seconds(now))?;
+        let (roots, root_certificates) = root_store(&read(Roots, roots)?, unix_seconds(now))?;
         Ok(Self { roots, root_certificates, ..self })
     }
 
@@ -265,9 +266,8 @@ fn check_chain(certified: &CertifiedKey, roots: &Arc<RootCertStore>, now: System
     let since = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or(Duration::ZERO);
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(roots), crypto_provider())
         .build()
-        .map_err(|_| CredentialsError::Empty(CredentialsFile::Roots))?;
-    let (leaf, intermediates) =
-        certified.cert.split_first().ok_or(CredentialsError::Empty(CredentialsFile::Certificate))?;
+        .map_err(|_| CredentialsError::Empty(Roots))?;
+    let (leaf, intermediates) = certified.cert.split_first().ok_or(CredentialsError::Empty(Certificate))?;
     let verified = verifier.verify_client_cert(leaf, intermediates, UnixTime::since_unix_epoch(since));
     verified.map(drop).map_err(CredentialsError::NotSignedByRoots)
 }
@@ -275,9 +275,8 @@ fn check_chain(certified: &CertifiedKey, roots: &Arc<RootCertStore>, now: System
 impl Leaf {
     /// The first certificate in a file, unchecked.
     pub fn read(path: &Path) -> Result<Self, CredentialsError> {
-        let file = CredentialsFile::Certificate;
-        let chain = parse_certificates(file, &read(file, path)?, CHAIN_CERTIFICATES_MAX)?;
-        Self::from_der(chain.first().ok_or(CredentialsError::Empty(file))?).map_err(CredentialsError::Leaf)
+        let chain = parse_certificates(Certificate, &read(Certificate, path)?, CHAIN_CERTIFICATES_MAX)?;
+        Self::from_der(chain.first().ok_or(CredentialsError::Empty(Certificate))?).map_err(CredentialsError::Leaf)
     }
 }
 
@@ -293,7 +292,7 @@ fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, Creden
         return Err(failed(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
     }
     let mode = metadata.permissions().mode() & 0o777;
-    if file == CredentialsFile::Key && mode & 0o077 != 0 {
+    if file == Key && mode & 0o077 != 0 {
         return Err(CredentialsError::KeyReadableByOthers { path: path.to_owned(), mode });
     }
     // Allocates the full capacity at once, because a growing buffer would leave unwiped copies of the key behind.
@@ -352,10 +351,10 @@ fn parse_certificates(file: CredentialsFile, bytes: &[u8], count_max: usize) -> 
 
 fn parse_private_key(bytes: &[u8]) -> Result<PrivateKeyDer<'static>, CredentialsError> {
     let allowed = |label: &[u8]| matches!(label, b"PRIVATE KEY" | b"EC PRIVATE KEY" | b"RSA PRIVATE KEY");
-    let mut blocks = parse_pem_blocks(CredentialsFile::Key, bytes, allowed)?;
-    let (kind, der) = blocks.pop().ok_or(CredentialsError::Empty(CredentialsFile::Key))?;
+    let mut blocks = parse_pem_blocks(Key, bytes, allowed)?;
+    let (kind, der) = blocks.pop().ok_or(CredentialsError::Empty(Key))?;
     if !blocks.is_empty() {
-        return Err(CredentialsError::TooManyBlocks(CredentialsFile::Key));
+        return Err(CredentialsError::TooManyBlocks(Key));
     }
     PrivateKeyDer::from_pem(kind, der.to_vec()).ok_or(CredentialsError::UnsupportedKey)
 }
@@ -368,9 +367,9 @@ fn root_store(bytes: &[u8], now: i64) -> Result<TrustedRoots, CredentialsError> 
     let mut store = RootCertStore::empty();
     let mut trusted = Vec::new();
     let (mut not_before, mut not_after) = (now, now);
-    for der in parse_certificates(CredentialsFile::Roots, bytes, ROOTS_MAX)? {
+    for der in parse_certificates(Roots, bytes, ROOTS_MAX)? {
         let Ok((&[], root)) = x509_parser::parse_x509_certificate(&der) else {
-            return Err(CredentialsError::Damaged(CredentialsFile::Roots));
+            return Err(CredentialsError::Damaged(Roots));
         };
         if !root.is_ca() {
             return Err(CredentialsError::NotARoot);

@@ -73,6 +73,9 @@ pub const FRAME_BYTES_MAX: u32 = (64 << 10) - 9;
 /// The ALPN protocol that both ends must negotiate.
 pub const ALPN_H2: &[u8] = b"h2";
 
+/// The result of polling a write: the number of bytes written.
+type PollWrite = std::task::Poll<std::io::Result<usize>>;
+
 /// The allowed TLS versions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum TlsVersions {

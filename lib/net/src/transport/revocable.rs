@@ -1,8 +1,9 @@
 //! Closes a connection as soon as the peer's certificate is revoked. Other code handles a connection's age, its idle
 //! time and withdrawn roots.
 
+use super::PollWrite;
 use super::revocation::{CertificateId, Revocations};
-use super::socket::{PollWrite, Socket};
+use super::socket::Socket;
 use rustls::pki_types::CertificateDer;
 use std::fmt;
 use std::io::{self, ErrorKind, IoSlice};

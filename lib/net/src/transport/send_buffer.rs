@@ -15,7 +15,7 @@
 //! A new connection assumes 1 Mbit/s, and TCP's slow start after a pause does not shrink the buffer. `libc` supplies
 //! two flags for the socket.
 
-use super::socket::PollWrite;
+use super::PollWrite;
 use socket2::SockRef;
 use std::io::{self, IoSlice};
 use std::pin::Pin;

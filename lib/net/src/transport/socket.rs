@@ -1,9 +1,9 @@
 //! Sockets, from the operating system or from another provider such as a simulation. TLS and the layers above it work
 //! the same on both. No other file opens a socket.
 
-use super::dns;
 use super::race::race_staggered;
 use super::send_buffer::PacedTcpStream;
+use super::{PollWrite, dns};
 use std::fmt;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
@@ -20,9 +20,6 @@ const ADDRESS_HEAD_START: Duration = Duration::from_millis(250);
 /// The largest TCP segment that fits the 1,280 bytes which every path must carry. Some routers, often those with PPPoE, silently
 /// drop larger packets. Heartbeats would pass and entries would not, so a leader would stay and commit nothing.
 const SEGMENT_BYTES_MAX: u32 = 1_220;
-
-/// The result of polling a write: the number of bytes written.
-pub(super) type PollWrite = Poll<io::Result<usize>>;
 
 /// A boxed future, for the methods of trait objects.
 pub type BoxedFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
