@@ -10,9 +10,9 @@
 use crate::base::id::{CopyId, KeyId, NodeId, PatientId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View};
+use crate::clinic::scan::row_readers;
 use crate::model::row::{
-    Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, decode, for_each_row, key, page_by_id, prefix, read, read_range,
-    row_keys, trailing_id,
+    Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, decode, for_each_row, key, prefix, read_range, row_keys, trailing_id,
 };
 use crate::model::values::{Actor, Sealed, Tag};
 use minicbor::{Decode, Encode};
@@ -270,24 +270,25 @@ row_keys! {
     pub(crate) fn erasure_list_row_key(id: KeyId) = ERASED_KEY;
 }
 
-/// Returns the default if the cluster has never stored this row.
-pub fn privacy_head(view: &dyn View) -> ViewResult<PrivacyHead> {
-    Ok(read(view, &privacy_head_row_key())?.unwrap_or_default())
-}
-
-/// The legal hold that was set on this registration.
-pub fn legal_hold(view: &dyn View, patient: PatientId) -> ViewResult<Option<HoldRow>> {
-    read(view, &legal_hold_row_key(patient))
+row_readers! {
+    /// Returns the default if the cluster has never stored this row.
+    pub fn privacy_head() -> PrivacyHead = privacy_head_row_key, unwrap_or_default;
+    /// The legal hold that was set on this registration.
+    pub fn legal_hold(patient: PatientId) -> Option<HoldRow> = legal_hold_row_key;
+    pub fn erasure(number: u32) -> Option<ErasureRow> = erasure_row_key;
+    /// The number of the undecided erasure that names this registration.
+    pub fn undecided_erasure_of(patient: PatientId) -> Option<u32> = erasure_of_patient_key;
+    /// Returns a unit's last report that it had no provisional writes left.
+    pub fn outbox_drained_report(node: NodeId) -> Option<OutboxDrained> = outbox_drained_row_key;
+    /// Returns when an operator declared a node's server or a backup copy stolen or lost.
+    pub fn declared_stolen_at(holder: KeyHolder) -> Option<ClusterTime> = theft_row_key;
+    /// Returns when an operator declared a node's disks or a backup copy destroyed.
+    pub fn declared_destroyed_at(holder: KeyHolder) -> Option<ClusterTime> = destruction_row_key;
 }
 
 /// Legal holds in order of their patients' ids, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn legal_holds(view: &dyn View, after: Option<PatientId>, limit: usize) -> ViewResult<Vec<(PatientId, HoldRow)>> {
-    let rows = page_by_id(view, prefix::HOLD, after.map(|id| *id.as_bytes()), limit)?;
-    rows.iter().map(|(id, key, value)| Ok((PatientId::from_bytes(*id), decode(key, value)?))).collect()
-}
-
-pub fn erasure(view: &dyn View, number: u32) -> ViewResult<Option<ErasureRow>> {
-    read(view, &erasure_row_key(number))
+    KeyRange::of_kind(prefix::HOLD).after_id(after).entries(view, limit)
 }
 
 /// Erasures below the number `before`, the newest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -301,20 +302,10 @@ pub fn open_erasures(view: &dyn View) -> ViewResult<Vec<ErasureRow>> {
     privacy_head(view)?.open.into_iter().filter_map(|number| erasure(view, number).transpose()).collect()
 }
 
-/// The number of the undecided erasure that names this registration.
-pub fn undecided_erasure_of(view: &dyn View, patient: PatientId) -> ViewResult<Option<u32>> {
-    read(view, &erasure_of_patient_key(patient))
-}
-
 /// Whether a doubted erasure hides this patient, whose key must not be used then.
 pub fn is_patient_hidden(view: &dyn View, patient: PatientId) -> ViewResult<bool> {
     let hiding = privacy_head(view)?.hiding;
     Ok(!hiding.is_empty() && undecided_erasure_of(view, patient)?.is_some_and(|number| hiding.contains(&number)))
-}
-
-/// Returns a unit's last report that it had no provisional writes left.
-pub fn outbox_drained_report(view: &dyn View, node: NodeId) -> ViewResult<Option<OutboxDrained>> {
-    read(view, &outbox_drained_row_key(node))
 }
 
 /// The erasure list: the id of each destroyed key and the time of its erasure, in order of the ids.
@@ -339,14 +330,4 @@ pub(crate) fn theft_row_key(holder: KeyHolder) -> Vec<u8> {
         KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[2], &u128::from(node.get()).to_be_bytes()]),
         KeyHolder::Copy(copy) => key(prefix::DESTROYED, &[&[3], copy.as_bytes()]),
     }
-}
-
-/// Returns when an operator declared a node's server or a backup copy stolen or lost.
-pub fn declared_stolen_at(view: &dyn View, holder: KeyHolder) -> ViewResult<Option<ClusterTime>> {
-    read(view, &theft_row_key(holder))
-}
-
-/// Returns when an operator declared a node's disks or a backup copy destroyed.
-pub fn declared_destroyed_at(view: &dyn View, holder: KeyHolder) -> ViewResult<Option<ClusterTime>> {
-    read(view, &destruction_row_key(holder))
 }

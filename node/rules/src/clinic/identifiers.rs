@@ -41,16 +41,13 @@ pub(crate) fn index_tokens(
 
 /// The objects that have had this token, at most [`PAGE_ROWS_MAX`].
 pub fn objects_with_token(view: &dyn View, token: Tag) -> ViewResult<Vec<[u8; 16]>> {
-    let range = KeyRange::with_prefix(key(prefix::IDENTIFIER, &[&token.to_bytes()]));
-    view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?
-        .iter()
-        .map(|(key, _)| trailing_id(key))
-        .collect()
+    let marks = KeyRange::of_owner(prefix::IDENTIFIER, &token).page(view, Order::Ascending, PAGE_ROWS_MAX)?;
+    marks.iter().map(|(key, _)| trailing_id(key)).collect()
 }
 
 /// Deletes at most `limit` of the patient's tokens, and returns how many it deleted.
 pub(crate) fn erase_tokens(edit: &mut Edit<'_>, patient: PatientId, limit: usize) -> ViewResult<usize> {
-    let range = KeyRange::with_prefix(key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes()]));
+    let range = KeyRange::of_owner(prefix::IDENTIFIER_BY_PATIENT, patient);
     let rows = edit.range(&range.from, &range.to, Order::Ascending, limit)?;
     for (patient_row_key, _) in &rows {
         edit.delete(key(prefix::IDENTIFIER, &[patient_row_key.get(range.from.len()..).unwrap_or_default()]));

@@ -47,7 +47,7 @@ impl Rule for Retire {
         if self.undo
             && let DirectoryEntryId::Room(room) = self.entry
         {
-            copy_unit_blocks(context, unit, room, &mut effects.changes)?;
+            effects.changes.extend(copy_unit_blocks(context, unit, room)?);
         }
         Ok(effects)
     }

@@ -108,8 +108,8 @@ impl MergeEnd {
             position > self.position || (entry.action, entry.object) != (Action::Merge, Object::Patient(other))
         })?;
         if !is_complete {
-            (start, last_change) =
-                (first_audit_time(view, patient)?.unwrap_or(start), last_change.or(Some(self.position)));
+            start = first_audit_time(view, patient)?.unwrap_or(start);
+            last_change = last_change.or(Some(self.position));
         }
         Ok(last_change.map(|position| (start, position.max(self.position))))
     }

@@ -1,13 +1,13 @@
 //! Corrections of a booking that change neither its slot nor its state: a text, the document, and whether the patient has confirmed.
 
-use super::commands::load_at_version;
-use super::rows::{self, AppointmentRow, Correction};
+use super::commands::{load_at_version, right_on_booking};
+use super::rows::{self, Correction};
 use super::texts::{TextKind, check_text};
 use crate::base::id::AppointmentId;
 use crate::base::view::View;
 use crate::clinic::identifiers;
 use crate::clinic::identifiers::IdentifierTokens;
-use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::audit_entry::Action;
 use crate::model::level::{LEVEL_5, LEVEL_7};
 use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
@@ -44,9 +44,7 @@ pub enum BookingAmendment {
 
 impl Rule for AmendAppointment {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
-        let row = rows::appointment(view, self.appointment)?;
-        let right = Right::new(Module::Agenda, Action::Amend, Object::Appointment(self.appointment));
-        Ok(Right { unit: row.as_ref().map(|row| row.slot.unit), patient: row.map(|row| row.patient), ..right })
+        right_on_booking(view, self.appointment, Action::Amend)
     }
 
     fn required_level(&self) -> u32 {
@@ -67,9 +65,8 @@ impl Rule for AmendAppointment {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let before = load_at_version(context.view, self.appointment, self.seen_version)?;
-        let version = before.version.saturating_add(1);
-        let mut after =
-            AppointmentRow { version, changed_at: context.now, changed_by: context.actor.id, ..before.clone() };
+        let mut after = before.next_version(context);
+        let version = after.version;
         let correction = |text: &Sealed| Correction { version, text: text.clone() };
         match &self.amendment {
             BookingAmendment::Text(text, kind) => after.corrections[*kind] = Some(correction(text)),

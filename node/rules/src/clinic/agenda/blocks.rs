@@ -8,7 +8,7 @@ use crate::base::view::View;
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5};
-use crate::model::limits::require;
+use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, Rejection, Resource};
 use crate::model::row::{ViewResult, key, prefix, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -112,16 +112,12 @@ impl Rule for BlockTime {
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.block.reason.as_bytes().len() <= REASON_BYTES_MAX, Field::Reason)?;
         crate::model::limits::check_time_range(&[self.block.during.start, self.block.during.end])?;
-        if self.remove || self.block.during.start < self.block.during.end {
-            Ok(())
-        } else {
-            Err(Rejection::EmptyInterval)
-        }
+        reject_if(!self.remove && self.block.during.end <= self.block.during.start, Rejection::EmptyInterval)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let key =
-            self.unit(context.view)?.and(blocks_key(self.resource)).ok_or(Rejection::Invalid { field: Field::Id })?;
+        let key = self.unit(context.view)?.and(blocks_key(self.resource));
+        let key = key.ok_or(Rejection::Invalid { field: Field::Id })?;
         let mut all: Vec<Block> = read(context.view, &key)?.unwrap_or_default();
         let today = time_of_day(context.view, context.now)?;
         all.retain(|block| block.id != self.block.id && !block.is_outdated(today));

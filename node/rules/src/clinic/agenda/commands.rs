@@ -7,11 +7,12 @@ use super::vacancy::{check_directory_entries, check_slot_is_free};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::planted::{Bug, planted};
 use crate::base::view::View;
+use crate::clinic::effects::unchanged_or_exists;
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::{check_content_sizes, check_not_nil};
+use crate::model::limits::{check_content_sizes, check_not_nil, reject_if};
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -40,7 +41,8 @@ pub struct Book {
 
 impl Rule for Book {
     fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
-        let right = booking_right(action_needed_for_overlap(&self.overlap, Action::Create), self.appointment);
+        let action = action_needed_for_overlap(&self.overlap, Action::Create);
+        let right = Right::new(Module::Agenda, action, Object::Appointment(self.appointment));
         Ok(Right { unit: Some(self.slot.unit), patient: Some(self.patient), ..right })
     }
 
@@ -61,8 +63,7 @@ impl Rule for Book {
                 && row.slot == self.slot
                 && row.encaixe.is_some() == self.overlap.reason().is_some()
                 && Occupancy::for_state(row.state) == Occupancy::Held;
-            let exists = Rejection::Exists { what: ObjectKind::Appointment };
-            return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
+            return unchanged_or_exists(is_same, row.version, ObjectKind::Appointment);
         }
         check_directory_entries(context.view, &self.slot)?;
         patients::check_patient_active(context.view, patient)?;
@@ -105,13 +106,8 @@ pub struct MoveAppointment {
 
 impl Rule for MoveAppointment {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
-        let row = rows::appointment(view, self.appointment)?;
-        Ok(Right {
-            unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
-            second_unit: Some(self.slot.unit),
-            patient: row.map(|row| row.patient),
-            ..booking_right(action_needed_for_overlap(&self.overlap, Action::Move), self.appointment)
-        })
+        let right = right_on_booking(view, self.appointment, action_needed_for_overlap(&self.overlap, Action::Move))?;
+        Ok(Right { unit: right.unit.or(Some(self.slot.unit)), second_unit: Some(self.slot.unit), ..right })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -139,10 +135,7 @@ impl Rule for MoveAppointment {
             state: if is_other_visit { AppointmentState::Booked } else { before.state },
             encaixe: self.overlap.reason().cloned(),
             confirmed_at: if keeps_time { before.confirmed_at } else { None },
-            version: before.version.saturating_add(1),
-            changed_at: context.now,
-            changed_by: context.actor.id,
-            ..before.clone()
+            ..before.next_version(context)
         };
         Ok(Effects::changed(after.version, rows::write_booking(context, id, Some(&before), &after)?))
     }
@@ -166,9 +159,7 @@ pub struct ChangeAppointmentState {
 
 impl Rule for ChangeAppointmentState {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
-        let row = rows::appointment(view, self.appointment)?;
-        let right = booking_right(Action::ChangeState, self.appointment);
-        Ok(Right { unit: row.as_ref().map(|row| row.slot.unit), patient: row.map(|row| row.patient), ..right })
+        right_on_booking(view, self.appointment, Action::ChangeState)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -194,25 +185,13 @@ impl Rule for ChangeAppointmentState {
         let encaixe = before.encaixe.clone().filter(|_| before.state != AppointmentState::Cancelled);
         if takes_slot_again {
             check_directory_entries(context.view, &before.slot)?;
-            check_slot_is_free(
-                context.view,
-                &before.slot,
-                before.patient,
-                &Overlap::from_reason(encaixe.clone()),
-                Some(id),
-            )?;
+            let overlap = Overlap::from_reason(encaixe.clone());
+            check_slot_is_free(context.view, &before.slot, before.patient, &overlap, Some(id))?;
         } else if !is_allowed_transition(before.state, state) {
             return Err(Rejection::InvalidTransition { from: before.state, to: state }.into());
         }
-        let after = AppointmentRow {
-            state,
-            encaixe,
-            state_reason: (!self.reason.as_bytes().is_empty()).then(|| self.reason.clone()),
-            version: before.version.saturating_add(1),
-            changed_at: context.now,
-            changed_by: context.actor.id,
-            ..before.clone()
-        };
+        let state_reason = (!self.reason.as_bytes().is_empty()).then(|| self.reason.clone());
+        let after = AppointmentRow { state, encaixe, state_reason, ..before.next_version(context) };
         Ok(Effects::changed(after.version, rows::write_booking(context, id, Some(&before), &after)?))
     }
 }
@@ -224,27 +203,18 @@ pub const fn is_allowed_transition(from: AppointmentState, to: AppointmentState)
     matches!((from, to), (Booked, Arrived) | (Arrived, Closed) | (Booked | Arrived, Cancelled | NoShow))
 }
 
-fn booking_right(action: Action, id: AppointmentId) -> Right {
-    Right::new(Module::Agenda, action, Object::Appointment(id))
+pub(super) fn right_on_booking(view: &dyn View, id: AppointmentId, action: Action) -> ViewResult<Right> {
+    let (unit, patient) = rows::appointment(view, id)?.map(|row| (row.slot.unit, row.patient)).unzip();
+    Ok(Right { unit, patient, ..Right::new(Module::Agenda, action, Object::Appointment(id)) })
 }
 
 fn action_needed_for_overlap(overlap: &Overlap, action: Action) -> Action {
-    match overlap {
-        Overlap::Refuse => action,
-        Overlap::Encaixe { .. } => Action::Encaixe,
-    }
+    if overlap.reason().is_some() { Action::Encaixe } else { action }
 }
 
 /// Loads the booking, and rejects the command if the version differs from the one that the caller saw.
-pub(super) fn load_at_version(
-    view: &dyn View,
-    id: AppointmentId,
-    seen_version: u32,
-) -> Result<AppointmentRow, RuleError> {
+pub(super) fn load_at_version(view: &dyn View, id: AppointmentId, seen: u32) -> Result<AppointmentRow, RuleError> {
     let row = rows::appointment(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?;
-    if row.version == seen_version || planted(Bug::StaleBooking) {
-        Ok(row)
-    } else {
-        Err(Rejection::StaleVersion { current: row.version }.into())
-    }
+    reject_if(row.version != seen && !planted(Bug::StaleBooking), Rejection::StaleVersion { current: row.version })?;
+    Ok(row)
 }

@@ -11,7 +11,7 @@ use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7};
-use crate::model::limits::{check_content_sizes, check_not_nil, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -56,10 +56,9 @@ pub struct PutAppointment {
 impl Rule for PutAppointment {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let row = rows::appointment(view, self.appointment)?;
+        let is_new_encaixe = self.overlap != Overlap::Refuse && self.retained_encaixe_reason(row.as_ref()).is_none();
         let action = match &row {
-            _ if self.overlap != Overlap::Refuse && self.retained_encaixe_reason(row.as_ref()).is_none() => {
-                Action::Encaixe
-            }
+            _ if is_new_encaixe => Action::Encaixe,
             Some(_) => Action::Restore,
             None => Action::Create,
         };
@@ -73,11 +72,8 @@ impl Rule for PutAppointment {
 
     fn required_level(&self) -> u32 {
         let document_level = if self.document.is_some() { LEVEL_7 } else { LEVEL_5 };
-        self.texts
-            .present()
-            .map(|(kind, _)| kind.level())
-            .fold(document_level, u32::max)
-            .max(identifiers::level_for_tokens(&self.tokens))
+        let content_level = self.texts.present().map(|(kind, _)| kind.level()).fold(document_level, u32::max);
+        content_level.max(identifiers::level_for_tokens(&self.tokens))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -93,18 +89,13 @@ impl Rule for PutAppointment {
         let before = rows::appointment(context.view, id)?;
         let after = self.next_row(context, before.as_ref());
         match &before {
-            None if self.seen_version != 0 => return Err(Rejection::Unknown { what: ObjectKind::Appointment }.into()),
-            None => {}
-            Some(row) if self.changes_nothing(row, &after) => {
-                return Ok(Effects::unchanged(row.version));
+            None => reject_if(self.seen_version != 0, Rejection::Unknown { what: ObjectKind::Appointment })?,
+            Some(row) if self.changes_nothing(row, &after) => return Ok(Effects::unchanged(row.version)),
+            Some(row) => {
+                let is_other_booking = self.seen_version == 0 || row.patient != self.patient;
+                reject_if(is_other_booking, Rejection::Exists { what: ObjectKind::Appointment })?;
+                reject_if(row.version != self.seen_version, Rejection::StaleVersion { current: row.version })?;
             }
-            Some(row) if self.seen_version == 0 || row.patient != self.patient => {
-                return Err(Rejection::Exists { what: ObjectKind::Appointment }.into());
-            }
-            Some(row) if row.version != self.seen_version => {
-                return Err(Rejection::StaleVersion { current: row.version }.into());
-            }
-            Some(_) => {}
         }
         let takes_slot = needs_free_slot(before.as_ref(), &self.slot, self.state);
         if takes_slot || before.as_ref().is_none_or(|row| row.slot != self.slot) {
@@ -112,13 +103,8 @@ impl Rule for PutAppointment {
         }
         patients::check_patient_active(context.view, self.patient)?;
         if takes_slot {
-            check_slot_is_free(
-                context.view,
-                &self.slot,
-                self.patient,
-                &Overlap::from_reason(after.encaixe.clone()),
-                Some(id),
-            )?;
+            let overlap = Overlap::from_reason(after.encaixe.clone());
+            check_slot_is_free(context.view, &self.slot, self.patient, &overlap, Some(id))?;
         }
         let mut changes = rows::write_booking(context, id, before.as_ref(), &after)?;
         identifiers::index_tokens(&mut changes, self.patient, id.as_bytes(), &self.tokens)?;
@@ -143,6 +129,7 @@ impl PutAppointment {
         let version = before.map_or(0, |row| row.version).saturating_add(1);
         let correction = |text: &Option<Sealed>| text.clone().map(|text| Correction { version, text });
         let same_start_row = before.filter(|row| row.slot.interval.start == self.slot.interval.start);
+        let confirmed_at = same_start_row.and_then(|row| row.confirmed_at).unwrap_or(context.now);
         AppointmentRow {
             patient: self.patient,
             slot: self.slot,
@@ -159,9 +146,7 @@ impl PutAppointment {
             corrections: BookingTexts::from_fn(|kind| {
                 correction(&self.texts[kind]).or_else(|| before?.corrections[kind].clone())
             }),
-            confirmed_at: self
-                .is_confirmed
-                .then(|| same_start_row.and_then(|row| row.confirmed_at).unwrap_or(context.now)),
+            confirmed_at: self.is_confirmed.then_some(confirmed_at),
         }
     }
 }

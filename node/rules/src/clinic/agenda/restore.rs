@@ -21,6 +21,7 @@ use super::vacancy::{booking_restore_conflicts, check_directory_entries};
 use crate::base::id::{AppointmentId, RestoreId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Overlay, View};
+use crate::clinic::effects::affected_in_unit;
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, reject_if, require};
@@ -134,12 +135,8 @@ impl Rule for ReturnAppointments {
             let before = load_at_version(context.view, id, item.seen_version)?;
             let target = target_version(context.view, id, &before, &item.to)?;
             let scope_of_role = scope(context.actor.role, Action::Restore);
-            if [before.slot.unit, target.slot.unit]
-                .iter()
-                .any(|unit| !scope_of_role.covers(&context.actor, Some(*unit)))
-            {
-                return Err(Rejection::Denied.into());
-            }
+            let is_allowed = |unit| scope_of_role.covers(&context.actor, Some(unit));
+            reject_if(!is_allowed(before.slot.unit) || !is_allowed(target.slot.unit), Rejection::Denied)?;
             let is_unchanged = (before.slot, before.state, &before.encaixe, &before.state_reason)
                 == (target.slot, target.state, &target.encaixe, &target.reason)
                 && (&before.corrections, &before.document, before.confirmed_at)
@@ -162,17 +159,13 @@ impl Rule for ReturnAppointments {
                 corrections: target.corrections.clone(),
                 document: target.document.clone(),
                 confirmed_at: target.confirmed_at,
-                version: before.version.saturating_add(1),
-                changed_at: context.now,
-                changed_by: context.actor.id,
-                ..before.clone()
+                ..before.next_version(context)
             };
             if Occupancy::for_state(row.state) == Occupancy::Held {
                 check_directory_entries(&overlay, &row.slot)?;
                 patients::check_patient_active(context.view, row.patient)?;
-                if let Some((resource, holder)) =
-                    booking_restore_conflicts(&overlay, id, row.patient, &target)?.first().copied()
-                {
+                let conflicts = booking_restore_conflicts(&overlay, id, row.patient, &target)?;
+                if let Some(&(resource, holder)) = conflicts.first() {
                     return Err(Rejection::SlotTaken { resource, holder }.into());
                 }
             }
@@ -185,9 +178,8 @@ impl Rule for ReturnAppointments {
             overlay.write(versions);
             // When a booking moves between units, the screens of both units must be notified.
             for unit in BTreeSet::from([before.slot.unit, row.slot.unit]) {
-                let object = Object::Appointment(id);
-                let patient = Some(row.patient);
-                affected.push(AffectedObject { object, patient, unit: Some(unit), version: Some(row.version) });
+                let booking = affected_in_unit(Object::Appointment(id), Some(row.patient), unit);
+                affected.push(AffectedObject { version: Some(row.version), ..booking });
             }
         }
         let mut changes = overlay.into_changes();
@@ -203,16 +195,12 @@ impl ReturnAppointments {
     /// can continue it.
     fn new_restore_row(&self, context: &RuleContext<'_>) -> Result<Option<RestoreRow>, RuleError> {
         let by = context.actor.id;
-        let to = self.at;
-        let unit = self.unit;
-        match rows::booking_restore(context.view, self.restore)? {
-            Some(row) if row.by == by && row.to == to => Ok(None),
-            Some(_) => Err(Rejection::Invalid { field: Field::Id }.into()),
-            None if directory::rows::unit(context.view, unit)?.is_none() => {
-                Err(Rejection::Unknown { what: ObjectKind::Unit }.into())
-            }
-            None => Ok(Some(RestoreRow { at: context.now, by, to, unit, reason: self.reason.clone() })),
+        if let Some(row) = rows::booking_restore(context.view, self.restore)? {
+            require(row.by == by && row.to == self.at, Field::Id)?;
+            return Ok(None);
         }
+        directory::check_unit_exists(context.view, self.unit)?;
+        Ok(Some(RestoreRow { at: context.now, by, to: self.at, unit: self.unit, reason: self.reason.clone() }))
     }
 }
 
@@ -230,13 +218,9 @@ fn target_version(
         }
         RestoreTarget::Archived(archived) => {
             let ArchivedBookingVersion { version, slot, state, encaixe, reason } = (**archived).clone();
-            let unamended = AppointmentRow {
-                corrections: BookingTexts::default(),
-                document: None,
-                confirmed_at: None,
-                ..current.clone()
-            };
-            let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..unamended };
+            let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..current.clone() };
+            let row =
+                AppointmentRow { corrections: BookingTexts::default(), document: None, confirmed_at: None, ..row };
             (AppointmentVersionRow::from_booking(&row), Some(version))
         }
         RestoreTarget::Cancelled => {

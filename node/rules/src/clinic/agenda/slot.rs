@@ -2,7 +2,7 @@
 
 use crate::base::id::{PractitionerId, RoomId, UnitId};
 use crate::base::time::Interval;
-use crate::model::limits::check_content_sizes;
+use crate::model::limits::{check_encrypted_reason, check_time_range, reject_if};
 use crate::model::outcome::Rejection;
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -56,17 +56,8 @@ impl Overlap {
 /// Rejects an out-of-range, empty or overlong interval, and an encaixe without a reason.
 pub(super) fn check_slot_limits(slot: &Slot, overlap: &Overlap) -> Result<(), Rejection> {
     let Interval { start, end } = slot.interval;
-    if !start.is_valid() || !end.is_valid() {
-        Err(Rejection::TimeOutOfRange)
-    } else if end <= start {
-        Err(Rejection::EmptyInterval)
-    } else if slot.interval.length_ms() > LENGTH_MS_MAX {
-        Err(Rejection::IntervalTooLong)
-    } else {
-        match overlap.reason() {
-            Some(reason) if reason.as_bytes().is_empty() => Err(Rejection::ReasonMissing),
-            Some(reason) => check_content_sizes(&[reason]),
-            None => Ok(()),
-        }
-    }
+    check_time_range(&[start, end])?;
+    reject_if(end <= start, Rejection::EmptyInterval)?;
+    reject_if(slot.interval.length_ms() > LENGTH_MS_MAX, Rejection::IntervalTooLong)?;
+    overlap.reason().map_or(Ok(()), check_encrypted_reason)
 }

@@ -124,11 +124,8 @@ impl<'b, C, T: Decode<'b, C>> Decode<'b, C> for BookingTexts<Option<T>> {
             let (kind, text) = entry?;
             texts[kind] = Some(text);
         }
-        if texts.has_no_text_but_service() {
-            Err(decode::Error::message("a map of only the service"))
-        } else {
-            Ok(texts)
-        }
+        let is_valid = !texts.has_no_text_but_service();
+        if is_valid { Ok(texts) } else { Err(decode::Error::message("a map of only the service")) }
     }
 
     fn nil() -> Option<Self> {

@@ -28,27 +28,23 @@ impl Rule for directory::RegisterRoom {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut effects = self.decide_registration(context)?;
         if effects.changed && level(context.view)? >= LEVEL_5 {
-            copy_unit_blocks(context, self.unit, self.room, &mut effects.changes)?;
+            effects.changes.extend(copy_unit_blocks(context, self.unit, self.room)?);
         }
         Ok(effects)
     }
 }
 
 /// Copies to `room`, which is not in use yet, the current and future blocks that all other rooms share.
-pub(crate) fn copy_unit_blocks(
-    context: &RuleContext<'_>,
-    unit: UnitId,
-    room: RoomId,
-    changes: &mut Changes,
-) -> ViewResult {
+pub(crate) fn copy_unit_blocks(context: &RuleContext<'_>, unit: UnitId, room: RoomId) -> ViewResult<Changes> {
+    let mut changes = Changes::new();
     let shared = unit_wide_blocks(context.view, unit, Interval { start: context.now, end: ClusterTime::MAX })?;
     if !shared.is_empty() {
         let mut room_blocks: Vec<Block> = read(context.view, &room_blocks_row_key(room))?.unwrap_or_default();
         room_blocks.retain(|block| shared.iter().all(|other| other.id != block.id));
         let all: Vec<Block> = shared.into_iter().chain(room_blocks).take(BLOCKS_MAX).collect();
-        put(changes, room_blocks_row_key(room), &all);
+        put(&mut changes, room_blocks_row_key(room), &all);
     }
-    Ok(())
+    Ok(changes)
 }
 
 fn unit_wide_blocks(view: &dyn View, unit: UnitId, during: Interval) -> ViewResult<Vec<Block>> {

@@ -1,7 +1,8 @@
 //! Checks that a slot's unit, professional and room exist and are free.
 
+use super::blocks::overlapping_blocks;
 use super::overlap::first_overlapping_booking;
-use super::rows::{self, AgendaCursor, AppointmentRow, AppointmentVersionRow, Occupancy};
+use super::rows::{self, AgendaCursor, AgendaEntry, AppointmentRow, AppointmentVersionRow, Occupancy};
 use super::slot::{Overlap, Slot};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::planted::{Bug, planted};
@@ -9,6 +10,7 @@ use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::View;
 use crate::clinic::directory::{DirectoryEntry, DirectoryEntryId};
 use crate::clinic::patients;
+use crate::clinic::scan::paged;
 use crate::model::level::{LEVEL_8, level};
 use crate::model::limits::reject_if;
 use crate::model::outcome::{Rejection, Resource};
@@ -41,9 +43,7 @@ pub(super) fn check_directory_entries(view: &dyn View, slot: &Slot) -> Result<()
     for (place, entry) in directory_entries(view, slot)? {
         let entry = entry.ok_or(Rejection::Unknown { what: place.kind() })?;
         reject_if(matches!(place, DirectoryEntryId::Room(_)) && entry.unit != slot.unit, Rejection::WrongUnit)?;
-        if is_retired_before_end(&entry, slot) {
-            return Err(Rejection::Retired { what: place.kind() }.into());
-        }
+        reject_if(is_retired_before_end(&entry, slot), Rejection::Retired { what: place.kind() })?;
     }
     Ok(())
 }
@@ -54,12 +54,9 @@ fn is_retired_before_end(entry: &DirectoryEntry, slot: &Slot) -> bool {
 }
 
 fn directory_entries(view: &dyn View, slot: &Slot) -> ViewResult<[(DirectoryEntryId, Option<DirectoryEntry>); 3]> {
+    use DirectoryEntryId::{Practitioner, Room, Unit};
     let read = |place: DirectoryEntryId| place.load_entry(view).map(|entry| (place, entry));
-    Ok([
-        read(DirectoryEntryId::Unit(slot.unit))?,
-        read(DirectoryEntryId::Practitioner(slot.practitioner))?,
-        read(DirectoryEntryId::Room(slot.room))?,
-    ])
+    Ok([read(Unit(slot.unit))?, read(Practitioner(slot.practitioner))?, read(Room(slot.room))?])
 }
 
 /// Rejects the command if another booking or a block occupies the slot. `except` is the booking that is being changed.
@@ -101,7 +98,7 @@ pub fn first_conflict(
             continue;
         }
         let block =
-            super::overlapping_blocks(view, resource, slot.interval)?.first().map(|block| (block.id, block.during.end));
+            overlapping_blocks(view, resource, slot.interval)?.first().map(|block| (block.id, block.during.end));
         let booking = first_overlapping_booking(view, resource, slot.interval, except)?
             .map(|entry| (entry.appointment, entry.end));
         if let Some((holder, until)) = booking.or(block) {
@@ -172,25 +169,16 @@ pub fn booking_restore_conflicts(
             continue;
         }
         if is_new_slot {
-            conflicts
-                .extend(super::overlapping_blocks(view, resource, interval)?.iter().map(|block| (resource, block.id)));
+            conflicts.extend(overlapping_blocks(view, resource, interval)?.iter().map(|block| (resource, block.id)));
         }
-        let mut after = None;
-        loop {
-            let page =
-                rows::agenda_index_entries(view, resource.into(), Occupancy::Held, interval, after, CONFLICTS_PAGE)?;
-            for entry in page.iter().filter(|entry| entry.appointment != id) {
-                let is_encaixe =
-                    || Ok(rows::appointment(view, entry.appointment)?.is_some_and(|row| row.encaixe.is_some()));
-                if !(is_shared && is_encaixe()?) {
-                    conflicts.push((resource, entry.appointment));
-                }
-            }
-            match page.last() {
-                Some(last) if page.len() == CONFLICTS_PAGE => {
-                    after = Some(AgendaCursor { start: last.start, appointment: last.appointment });
-                }
-                _ => break,
+        let read_page =
+            |after, limit| rows::agenda_index_entries(view, resource.into(), Occupancy::Held, interval, after, limit);
+        let cursor_of = |last: &AgendaEntry| AgendaCursor { start: last.start, appointment: last.appointment };
+        for entry in paged(CONFLICTS_PAGE, read_page, cursor_of) {
+            let holder = entry?.appointment;
+            let is_encaixe = || Ok(rows::appointment(view, holder)?.is_some_and(|row| row.encaixe.is_some()));
+            if holder != id && !(is_shared && is_encaixe()?) {
+                conflicts.push((resource, holder));
             }
         }
     }

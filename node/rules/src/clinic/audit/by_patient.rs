@@ -14,10 +14,9 @@ use super::rows::{AuditPosition, audit_by_patient_key, opened_agenda_row_key, po
 use crate::base::id::PatientId;
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View};
-use crate::clinic::agenda::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::clinic::agenda::{Slot, rows as agenda};
 use crate::model::audit_entry::{AuditEntry, Object};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, next_key};
+use crate::model::row::{KeyRange, ViewResult, next_key};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
@@ -79,29 +78,14 @@ fn scan_index_range(view: &dyn View, range: KeyRange, next: &mut BTreeMap<AuditP
 
 /// Lists each slot that this person's bookings have had, with the period during which the booking had that slot.
 fn slot_history(view: &dyn View, registrations: &[PatientId]) -> ViewResult<Vec<(Slot, Interval)>> {
-    let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
     let mut slots = Vec::new();
-    for patient in registrations {
-        let mut after = None;
-        loop {
-            let page = agenda::agenda_bookings(
-                view,
-                AgendaOwner::Patient(*patient),
-                ever,
-                AgendaFilter::All,
-                after,
-                PAGE_ROWS_MAX,
-            )?;
-            let Some((id, last)) = page.last() else { break };
-            after = Some(AgendaCursor { start: last.slot.interval.start, appointment: *id });
-            for (id, row) in &page {
-                let mut end = ever.end;
-                for number in (1..=row.version).rev() {
-                    let Some(version) = agenda::appointment_version(view, *id, number)? else { break };
-                    slots.push((version.slot, Interval { start: version.made_at.unwrap_or(version.at), end }));
-                    end = version.at;
-                }
-            }
+    for booking in registrations.iter().flat_map(|patient| agenda::all_bookings_of_patient(view, *patient)) {
+        let (id, row) = booking?;
+        let mut end = ClusterTime::MAX;
+        for number in (1..=row.version).rev() {
+            let Some(version) = agenda::appointment_version(view, id, number)? else { break };
+            slots.push((version.slot, Interval { start: version.made_at.unwrap_or(version.at), end }));
+            end = version.at;
         }
     }
     Ok(slots)
@@ -114,9 +98,8 @@ fn opened_agenda_ranges(
     first: AuditPosition,
 ) -> ViewResult<BTreeSet<[Vec<u8>; 2]>> {
     let mut ranges = BTreeSet::new();
-    for (unit, start, end) in
-        BTreeSet::from_iter(slots.iter().map(|(it, _)| (it.unit, it.interval.start, it.interval.end)))
-    {
+    let times = BTreeSet::from_iter(slots.iter().map(|(slot, _)| (slot.unit, slot.interval.start, slot.interval.end)));
+    for (unit, start, end) in times {
         let earliest = ClusterTime::saturating_from_millis(start.millis() - OPENED_AGENDA_MS_MAX);
         let [mut from, to] = [earliest, end].map(|day| opened_agenda_row_key(unit, day, AuditPosition::default()));
         while let Some((mark, _)) = view.range(&from, &to, Order::Ascending, 1)?.pop() {

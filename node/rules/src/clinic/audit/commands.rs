@@ -3,11 +3,9 @@
 use super::rows;
 use crate::base::id::{JournalId, NodeId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::Changes;
 use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
 use crate::model::limits::{check_not_nil, check_time_range, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::put;
 use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Actor;
 use crate::ops::members;
@@ -125,10 +123,8 @@ impl Rule for NoteReads {
             last = read.sequence;
             entries.push(read.entry(node));
         }
-        let mut changes = Changes::new();
-        if last != before {
-            put(&mut changes, rows::journal_row_key(node, journal), &last);
-        }
-        Ok(Effects { changed: last != before, reads: Some(entries), changes, ..Effects::default() })
+        let key = rows::journal_row_key(node, journal);
+        let effects = if last == before { Effects::unchanged(0) } else { Effects::row(0, key, &last) };
+        Ok(Effects { reads: Some(entries), ..effects })
     }
 }

@@ -12,8 +12,9 @@ use super::run::{AuditRun, RUN_ENTRIES_MAX};
 use crate::base::id::{JournalId, NodeId, PatientId, RequestId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
+use crate::clinic::scan::row_readers;
 use crate::model::audit_entry::AuditEntry;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, prefix, prefix_of, read, row_keys};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, prefix, prefix_of, row_keys};
 use minicbor::{Decode, Encode};
 
 /// The end of the audit trail. Other state that changes with every log entry shares this row, to save a write.
@@ -46,9 +47,11 @@ row_keys! {
     pub fn journal_row_key(node: NodeId, journal: JournalId) = JOURNAL;
 }
 
-/// Returns the audit trail's head, or the default for an empty trail.
-pub fn audit_head(view: &dyn View) -> ViewResult<AuditHead> {
-    Ok(read(view, &audit_head_row_key())?.unwrap_or_default())
+row_readers! {
+    /// Returns the audit trail's head, or the default for an empty trail.
+    pub fn audit_head() -> AuditHead = audit_head_row_key, unwrap_or_default;
+    /// Returns the sequence of the journal's last read that reached the audit trail, or 0 if none has.
+    pub fn last_journal_sequence(node: NodeId, journal: JournalId) -> u64 = journal_row_key, unwrap_or_default;
 }
 
 /// The position of an entry in the audit trail.
@@ -78,10 +81,8 @@ pub(super) fn position_of_key(key: &[u8]) -> ViewResult<AuditPosition> {
 }
 
 pub(super) fn opened_agenda_row_key(unit: UnitId, start: ClusterTime, position: AuditPosition) -> Vec<u8> {
-    key(
-        prefix::AUDIT_BY_DAY,
-        &[unit.as_bytes(), &start.to_key(), &position.index.to_be_bytes(), &position.ordinal.to_be_bytes()],
-    )
+    let AuditPosition { index, ordinal } = position;
+    key(prefix::AUDIT_BY_DAY, &[unit.as_bytes(), &start.to_key(), &index.to_be_bytes(), &ordinal.to_be_bytes()])
 }
 
 /// Where a page of the audit trail begins.
@@ -97,6 +98,7 @@ pub enum AuditStart {
 const RUNS_READ_MAX: usize = 128;
 
 type PositionedEntry = (AuditPosition, AuditEntry);
+type AuditPage = ViewResult<Vec<PositionedEntry>>;
 
 impl AuditPosition {
     /// Returns the earliest position at which the row that holds this entry can start.
@@ -105,7 +107,7 @@ impl AuditPosition {
     }
 }
 
-fn decode_run(key: &[u8], value: &[u8]) -> ViewResult<Vec<PositionedEntry>> {
+fn decode_run(key: &[u8], value: &[u8]) -> AuditPage {
     let first = position_of_key(key)?;
     let AuditRun(entries) = decode(key, value)?;
     Ok((first.ordinal..=u16::MAX).map(|ordinal| AuditPosition { ordinal, ..first }).zip(entries).collect())
@@ -118,7 +120,7 @@ fn scan_entries(
     order: Order,
     limit: usize,
     is_wanted: &dyn Fn(AuditPosition) -> bool,
-) -> ViewResult<Vec<PositionedEntry>> {
+) -> AuditPage {
     let limit = limit.min(PAGE_ROWS_MAX);
     let mut matches = Vec::new();
     while matches.len() < limit {
@@ -145,16 +147,9 @@ fn scan_entries(
 }
 
 /// Returns the entries from `first` on whose log index is below `index_end`.
-fn entries_from(
-    view: &dyn View,
-    first: AuditPosition,
-    index_end: u64,
-    limit: usize,
-) -> ViewResult<Vec<PositionedEntry>> {
-    let range = KeyRange {
-        from: audit_row_key(first.run_start()),
-        to: audit_row_key(AuditPosition { index: index_end, ordinal: 0 }),
-    };
+fn entries_from(view: &dyn View, first: AuditPosition, index_end: u64, limit: usize) -> AuditPage {
+    let end = AuditPosition { index: index_end, ordinal: 0 };
+    let range = KeyRange { from: audit_row_key(first.run_start()), to: audit_row_key(end) };
     scan_entries(view, range, Order::Ascending, limit, &|position| position >= first)
 }
 
@@ -166,7 +161,7 @@ fn indexed_entry(view: &dyn View, mark: &[u8]) -> ViewResult<PositionedEntry> {
 }
 
 /// Returns all entries of the row that contains the position `wanted`.
-pub(super) fn run_containing(view: &dyn View, wanted: AuditPosition) -> ViewResult<Vec<PositionedEntry>> {
+pub(super) fn run_containing(view: &dyn View, wanted: AuditPosition) -> AuditPage {
     for key in [wanted, wanted.run_start()].map(audit_row_key) {
         let run = view.get(&key)?.map(|value| decode_run(&key, &value)).transpose()?.unwrap_or_default();
         if run.iter().any(|(position, _)| *position == wanted) {
@@ -177,12 +172,7 @@ pub(super) fn run_containing(view: &dyn View, wanted: AuditPosition) -> ViewResu
 }
 
 /// Returns the audit trail in order, at most `limit` entries (and [`PAGE_ROWS_MAX`]) of log indexes below `index_end`.
-pub fn audit_entries(
-    view: &dyn View,
-    from: AuditStart,
-    index_end: u64,
-    limit: usize,
-) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
+pub fn audit_entries(view: &dyn View, from: AuditStart, index_end: u64, limit: usize) -> AuditPage {
     let first = match from {
         AuditStart::Index(index) => AuditPosition { index, ordinal: 0 },
         AuditStart::After(AuditPosition { index, ordinal }) => match ordinal.checked_add(1) {
@@ -194,11 +184,7 @@ pub fn audit_entries(
 }
 
 /// Returns the last audit entries, newest first, before `before` if given, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn newest_audit_entries(
-    view: &dyn View,
-    before: Option<AuditPosition>,
-    limit: usize,
-) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
+pub fn newest_audit_entries(view: &dyn View, before: Option<AuditPosition>, limit: usize) -> AuditPage {
     let range = KeyRange::of_kind(prefix::AUDIT).before_cursor(before.map(audit_row_key));
     scan_entries(view, range, Order::Descending, limit, &|position| before.is_none_or(|before| position < before))
 }
@@ -229,26 +215,16 @@ pub fn position_of_sequence(view: &dyn View, sequence: u64) -> ViewResult<Option
 }
 
 /// Returns the audit trail from a sequence on, at most `limit` entries (and [`PAGE_ROWS_MAX`]).
-pub fn audit_from_sequence(
-    view: &dyn View,
-    sequence: u64,
-    limit: usize,
-) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
+pub fn audit_from_sequence(view: &dyn View, sequence: u64, limit: usize) -> AuditPage {
     let Some(position) = position_of_sequence(view, sequence)? else { return Ok(Vec::new()) };
     entries_from(view, position, u64::MAX, limit)
 }
 
 /// Entries about one patient in order, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn audit_of_patient(
-    view: &dyn View,
-    patient: PatientId,
-    after: Option<AuditPosition>,
-    limit: usize,
-) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
+pub fn audit_of_patient(view: &dyn View, patient: PatientId, after: Option<AuditPosition>, limit: usize) -> AuditPage {
     let cursor = after.map(|after| audit_by_patient_key(patient, after));
-    let range = KeyRange::with_prefix(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()])).after_cursor(cursor);
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
+    let range = KeyRange::of_owner(prefix::AUDIT_BY_PATIENT, patient).after_cursor(cursor);
+    range.page(view, Order::Ascending, limit)?.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
 }
 
 /// Like [`audit_of_patient`], but newest first, and starting before `before`.
@@ -257,16 +233,10 @@ pub(crate) fn latest_audit_of_patient(
     patient: PatientId,
     before: Option<AuditPosition>,
     limit: usize,
-) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
+) -> AuditPage {
     let cursor = before.map(|before| audit_by_patient_key(patient, before));
-    let range = KeyRange::with_prefix(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()])).before_cursor(cursor);
-    let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
-}
-
-/// Returns the sequence of the journal's last read that reached the audit trail, or 0 if none has.
-pub fn last_journal_sequence(view: &dyn View, node: NodeId, journal: JournalId) -> ViewResult<u64> {
-    Ok(read(view, &journal_row_key(node, journal))?.unwrap_or_default())
+    let range = KeyRange::of_owner(prefix::AUDIT_BY_PATIENT, patient).before_cursor(cursor);
+    range.page(view, Order::Descending, limit)?.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
 }
 
 /// Returns a log index below which no change has a time of `since` or later. The search relies on changes being ordered by time.

@@ -42,9 +42,8 @@ fn predicted_next_entry(entry: &AuditEntry, digest: [u8; 32]) -> AuditEntry {
 
 impl Encode<()> for AuditRun {
     fn encode<W: encode::Write>(&self, encoder: &mut Encoder<W>, (): &mut ()) -> Result<(), encode::Error<W::Error>> {
-        encoder
-            .encode(RunWithDigests { entries: &self.0, digests: &Vec::from_iter(self.0.iter().map(entry_digest)) })?
-            .ok()
+        let digests = Vec::from_iter(self.0.iter().map(entry_digest));
+        encoder.encode(RunWithDigests { entries: &self.0, digests: &digests })?.ok()
     }
 }
 

@@ -4,6 +4,7 @@ use super::rows::{self, ConsentRow, ConsentVersionRow, Purpose};
 use crate::base::id::{ConsentId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View};
+use crate::clinic::effects::unchanged_or_exists;
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_FIRST, level};
@@ -87,24 +88,14 @@ impl Rule for GrantConsent {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = self.consent;
-        let patient = self.patient;
-        let unit = self.unit;
-        let valid_from = self.valid_from;
-        let valid_until = self.valid_until;
+        let Self { consent: id, patient, unit, valid_from, valid_until, .. } = *self;
         if let Some(row) = rows::consent(context.view, id)? {
-            let is_same = row.patient == patient
-                && row.unit == unit
-                && row.purposes == self.purposes
-                && row.valid_from == valid_from
-                && row.valid_until == valid_until;
-            return match (is_same, row.revoked_at) {
-                (true, None) => Ok(Effects::unchanged(row.version)),
-                (true, Some(_)) => Err(Rejection::Revoked.into()),
-                (false, _) => Err(Rejection::Exists { what: ObjectKind::Consent }.into()),
-            };
+            let is_same = (row.patient, row.unit, &row.purposes) == (patient, unit, &self.purposes)
+                && (row.valid_from, row.valid_until) == (valid_from, valid_until);
+            reject_if(is_same && row.revoked_at.is_some(), Rejection::Revoked)?;
+            return unchanged_or_exists(is_same, row.version, ObjectKind::Consent);
         }
-        reject_if(directory::rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
+        directory::check_unit_exists(context.view, unit)?;
         patients::check_patient_active(context.view, patient)?;
         let purposes = self.purposes.clone();
         let row = ConsentRow { patient, unit, purposes, valid_from, valid_until, revoked_at: None, version: 1 };
@@ -134,13 +125,9 @@ pub struct RevokeConsent {
 
 impl Rule for RevokeConsent {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
-        let row = rows::consent(view, self.consent)?;
-        Ok(Right {
-            unit: row.as_ref().map(|row| row.unit),
-            patient: row.map(|row| row.patient),
-            is_for_any_unit: level(view)? >= LEVEL_6,
-            ..Right::new(Module::Consents, Action::Revoke, Object::Consent(self.consent))
-        })
+        let (unit, patient) = rows::consent(view, self.consent)?.map(|row| (row.unit, row.patient)).unzip();
+        let right = Right::new(Module::Consents, Action::Revoke, Object::Consent(self.consent));
+        Ok(Right { unit, patient, is_for_any_unit: level(view)? >= LEVEL_6, ..right })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -6,7 +6,6 @@ use crate::base::id::{PatientId, UnitId};
 use crate::base::view::View;
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
@@ -28,7 +27,7 @@ impl Rule for NoteObjection {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        directory::rows::unit(context.view, self.unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
+        directory::check_unit_exists(context.view, self.unit)?;
         patients::check_patient_active(context.view, self.patient)?;
         let key = rows::objection_row_key(self.patient);
         if context.view.get(&key)?.is_some() {

@@ -10,9 +10,10 @@
 
 use crate::base::id::{ActorId, ConsentId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::clinic::patients::rows::merged_registrations;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, prefix_of, read, row_keys, trailing_id};
+use crate::clinic::scan::{paged, row_readers};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, prefix, row_keys};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 
@@ -91,13 +92,10 @@ row_keys! {
     pub(crate) fn objection_row_key(patient: PatientId) = OBJECTION;
 }
 
-pub fn consent(view: &dyn View, id: ConsentId) -> ViewResult<Option<ConsentRow>> {
-    read(view, &consent_row_key(id))
-}
-
-/// Returns one version of a consent, counted from 1.
-pub fn consent_version(view: &dyn View, id: ConsentId, version: u32) -> ViewResult<Option<ConsentVersionRow>> {
-    read(view, &consent_version_key(id, version))
+row_readers! {
+    pub fn consent(id: ConsentId) -> Option<ConsentRow> = consent_row_key;
+    /// Returns one version of a consent, counted from 1.
+    pub fn consent_version(id: ConsentId, version: u32) -> Option<ConsentVersionRow> = consent_version_key;
 }
 
 /// Consents of a patient in order of their id, revoked ones too, after `after`, up to `limit` (and [`PAGE_ROWS_MAX`]).
@@ -107,16 +105,16 @@ pub fn consents_of_patient(
     after: Option<ConsentId>,
     limit: usize,
 ) -> ViewResult<Vec<(ConsentId, ConsentRow)>> {
-    let cursor = after.map(|after| consent_by_patient_key(patient, after));
-    let range = KeyRange::with_prefix(key(prefix::CONSENT_BY_PATIENT, &[patient.as_bytes()])).after_cursor(cursor);
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter()
-        .map(|(mark, _)| {
-            let id = ConsentId::from_bytes(trailing_id(mark)?);
-            let row = consent(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?;
-            Ok((id, row))
-        })
-        .collect()
+    let range = KeyRange::of_owner(prefix::CONSENT_BY_PATIENT, patient).after_id(after);
+    range.indexed_rows(view, Order::Ascending, limit, consent)
+}
+
+/// Iterates over all consents of one registration, in order of their id.
+pub(crate) fn all_consents(
+    view: &dyn View,
+    id: PatientId,
+) -> impl Iterator<Item = ViewResult<(ConsentId, ConsentRow)>> {
+    paged(PAGE_ROWS_MAX, move |after, limit| consents_of_patient(view, id, after, limit), |(consent, _)| *consent)
 }
 
 /// Whether the consent was revoked by the undo of an import rather than by the patient.

@@ -3,11 +3,12 @@
 use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
 use crate::base::id::{PractitionerId, RoomId, UnitId};
 use crate::base::view::{Changes, View};
+use crate::clinic::effects::unchanged_or_exists;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{check_content_sizes, check_not_nil, is_valid_name, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{ViewResult, put, put_marker};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Sealed;
 use crate::ops::keys;
 use crate::ops::keys::rows::{KeyOwner, WrappedKey};
@@ -44,11 +45,10 @@ impl Rule for RegisterUnit {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.unit;
         if let Some(row) = rows::unit(context.view, id)? {
-            return unchanged_or_exists(row.slug == self.slug, ObjectKind::Unit);
+            return unchanged_or_exists(row.slug == self.slug, 1, ObjectKind::Unit);
         }
-        if rows::unit_by_slug(context.view, &self.slug)?.is_some() {
-            return Err(Rejection::Exists { what: ObjectKind::Unit }.into());
-        }
+        let slug_owner = rows::unit_by_slug(context.view, &self.slug)?;
+        reject_if(slug_owner.is_some(), Rejection::Exists { what: ObjectKind::Unit })?;
         keys::check_key_epoch(context.view, &self.key)?;
         let row = UnitRow {
             slug: self.slug.clone(),
@@ -90,13 +90,12 @@ impl Rule for RegisterPractitioner {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, unit) = (self.practitioner, self.unit);
         if let Some(row) = rows::practitioner(context.view, id)? {
-            return unchanged_or_exists(row.unit == unit, ObjectKind::Practitioner);
+            return unchanged_or_exists(row.unit == unit, 1, ObjectKind::Practitioner);
         }
-        reject_if(rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
-        let registered_at = context.now;
+        check_unit_exists(context.view, unit)?;
         let registered_by = context.actor.id;
-        let row =
-            PractitionerRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
+        let content = self.content.clone();
+        let row = PractitionerRow { unit, registered_at: context.now, registered_by, content, retired_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::practitioner_row_key(id), &row);
         put_marker(&mut changes, rows::practitioner_by_unit_key(unit, id));
@@ -120,12 +119,12 @@ impl RegisterRoom {
     pub(crate) fn decide_registration(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, unit) = (self.room, self.unit);
         if let Some(row) = rows::room(context.view, id)? {
-            return unchanged_or_exists(row.unit == unit, ObjectKind::Room);
+            return unchanged_or_exists(row.unit == unit, 1, ObjectKind::Room);
         }
-        reject_if(rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
-        let registered_at = context.now;
+        check_unit_exists(context.view, unit)?;
         let registered_by = context.actor.id;
-        let row = RoomRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
+        let content = self.content.clone();
+        let row = RoomRow { unit, registered_at: context.now, registered_by, content, retired_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::room_row_key(id), &row);
         put_marker(&mut changes, rows::room_by_unit_key(unit, id));
@@ -147,7 +146,7 @@ impl Rule for SetUnitZone {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        rows::unit(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
+        check_unit_exists(context.view, self.0)?;
         Ok(Effects::row(1, rows::unit_zone_row_key(self.0), &self.1))
     }
 }
@@ -156,6 +155,6 @@ pub(crate) fn create_right_in_unit(unit: UnitId, object: Object) -> Right {
     Right { unit: Some(unit), ..Right::new(Module::Directory, Action::Create, object) }
 }
 
-fn unchanged_or_exists(is_same: bool, what: ObjectKind) -> RuleResult {
-    if is_same { Ok(Effects::unchanged(1)) } else { Err(Rejection::Exists { what }.into()) }
+pub(crate) fn check_unit_exists(view: &dyn View, unit: UnitId) -> Result<(), RuleError> {
+    Ok(reject_if(rows::unit(view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?)
 }

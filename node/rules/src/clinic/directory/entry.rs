@@ -69,11 +69,8 @@ impl DirectoryEntryId {
     }
 
     /// Replaces the content and the retirement time. An entry never changes its unit.
-    pub(crate) fn update_entry(
-        self,
-        view: &dyn View,
-        DirectoryEntry { content, retired_at, .. }: DirectoryEntry,
-    ) -> RuleResult {
+    pub(crate) fn update_entry(self, view: &dyn View, entry: DirectoryEntry) -> RuleResult {
+        let DirectoryEntry { content, retired_at, .. } = entry;
         let unknown = Rejection::Unknown { what: self.kind() };
         Ok(match self {
             Self::Unit(id) => {

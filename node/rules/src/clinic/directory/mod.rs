@@ -7,7 +7,7 @@ mod entry;
 mod rights;
 pub(crate) mod rows;
 
-pub(crate) use commands::create_right_in_unit;
+pub(crate) use commands::{check_unit_exists, create_right_in_unit};
 pub(crate) use rights::scope;
 
 pub use commands::{RegisterPractitioner, RegisterRoom, RegisterUnit, SetUnitZone};

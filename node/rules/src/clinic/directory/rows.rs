@@ -13,11 +13,9 @@
 
 use crate::base::id::{ActorId, PractitionerId, RoomId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, Prefix, RowsWithIds, ViewResult, decode, key, page_by_id, prefix, read, row_keys,
-    trailing_id,
-};
+use crate::base::view::{Order, View};
+use crate::clinic::scan::row_readers;
+use crate::model::row::{KeyRange, ViewResult, prefix, row_keys};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 
@@ -86,87 +84,42 @@ row_keys! {
     pub fn room_by_unit_key(unit: UnitId, id: RoomId) = ROOM_BY_UNIT;
 }
 
-pub fn unit(view: &dyn View, id: UnitId) -> ViewResult<Option<UnitRow>> {
-    read(view, &unit_row_key(id))
+row_readers! {
+    pub fn unit(id: UnitId) -> Option<UnitRow> = unit_row_key;
+    /// The name of a unit's time zone, if one was set. No rule reads it.
+    pub fn unit_zone(id: UnitId) -> Option<String> = unit_zone_row_key;
+    pub fn unit_by_slug(slug: &str) -> Option<UnitId> = unit_slug_row_key;
+    pub fn practitioner(id: PractitionerId) -> Option<PractitionerRow> = practitioner_row_key;
+    pub fn room(id: RoomId) -> Option<RoomRow> = room_row_key;
 }
 
-/// The name of a unit's time zone, if one was set. No rule reads it.
-pub fn unit_zone(view: &dyn View, id: UnitId) -> ViewResult<Option<String>> {
-    read(view, &unit_zone_row_key(id))
-}
-
-pub fn unit_by_slug(view: &dyn View, slug: &str) -> ViewResult<Option<UnitId>> {
-    read(view, &unit_slug_row_key(slug))
-}
-
-/// Units in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Units in order of their id, after `after`, at most `limit` (and `PAGE_ROWS_MAX`).
 pub fn units(view: &dyn View, after: Option<UnitId>, limit: usize) -> ViewResult<Vec<(UnitId, UnitRow)>> {
-    let rows = page_by_id(view, prefix::UNIT, after.map(|id| *id.as_bytes()), limit)?;
-    rows.into_iter().map(|(id, key, value)| Ok((UnitId::from_bytes(id), decode(&key, &value)?))).collect()
+    KeyRange::of_kind(prefix::UNIT).after_id(after).entries(view, limit)
 }
 
-pub fn practitioner(view: &dyn View, id: PractitionerId) -> ViewResult<Option<PractitionerRow>> {
-    read(view, &practitioner_row_key(id))
-}
-
-/// Professionals in order of their id, of one unit or of all, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Professionals in order of their id, of one unit or of all, after `after`, at most `limit` (and `PAGE_ROWS_MAX`).
 pub fn practitioners(
     view: &dyn View,
     unit_filter: Option<UnitId>,
     after: Option<PractitionerId>,
     limit: usize,
 ) -> ViewResult<Vec<(PractitionerId, PractitionerRow)>> {
-    let after = after.map(|id| *id.as_bytes());
-    let rows = PRACTITIONERS.page(view, unit_filter, after, limit)?;
-    rows.into_iter().map(|(id, key, value)| Ok((PractitionerId::from_bytes(id), decode(&key, &value)?))).collect()
+    let Some(unit) = unit_filter else {
+        return KeyRange::of_kind(prefix::PRACTITIONER).after_id(after).entries(view, limit);
+    };
+    let range = KeyRange::of_owner(prefix::PRACTITIONER_BY_UNIT, unit).after_id(after);
+    range.indexed_rows(view, Order::Ascending, limit, practitioner)
 }
 
-pub fn room(view: &dyn View, id: RoomId) -> ViewResult<Option<RoomRow>> {
-    read(view, &room_row_key(id))
-}
-
-/// Rooms in order of their id, of one unit or of all, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Rooms in order of their id, of one unit or of all, after `after`, at most `limit` (and `PAGE_ROWS_MAX`).
 pub fn rooms(
     view: &dyn View,
     unit_filter: Option<UnitId>,
     after: Option<RoomId>,
     limit: usize,
 ) -> ViewResult<Vec<(RoomId, RoomRow)>> {
-    let after = after.map(|id| *id.as_bytes());
-    let rows = ROOMS.page(view, unit_filter, after, limit)?;
-    rows.into_iter().map(|(id, key, value)| Ok((RoomId::from_bytes(id), decode(&key, &value)?))).collect()
-}
-
-/// A table with keys `rows | id[16]`, and its index by unit with keys `marks | unit[16] | id[16]`.
-struct UnitIndexedTable {
-    rows: Prefix,
-    marks: Prefix,
-}
-
-const PRACTITIONERS: UnitIndexedTable =
-    UnitIndexedTable { rows: prefix::PRACTITIONER, marks: prefix::PRACTITIONER_BY_UNIT };
-const ROOMS: UnitIndexedTable = UnitIndexedTable { rows: prefix::ROOM, marks: prefix::ROOM_BY_UNIT };
-
-impl UnitIndexedTable {
-    /// Returns a page of rows in id order after `after`, for one unit or for all units.
-    fn page(
-        &self,
-        view: &dyn View,
-        unit_filter: Option<UnitId>,
-        after: Option<[u8; 16]>,
-        limit: usize,
-    ) -> ViewResult<RowsWithIds> {
-        let Some(unit) = unit_filter else { return page_by_id(view, self.rows, after, limit) };
-        let cursor = after.map(|after| key(self.marks, &[unit.as_bytes(), &after]));
-        let range = KeyRange::with_prefix(key(self.marks, &[unit.as_bytes()])).after_cursor(cursor);
-        let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-        rows.into_iter()
-            .map(|(mark, _)| {
-                let id = trailing_id(&mark)?;
-                let row = key(self.rows, &[&id]);
-                let value = view.get(&row)?.ok_or(ViewFault::Row { prefix: self.marks.byte() })?;
-                Ok((id, row, value))
-            })
-            .collect()
-    }
+    let Some(unit) = unit_filter else { return KeyRange::of_kind(prefix::ROOM).after_id(after).entries(view, limit) };
+    let range = KeyRange::of_owner(prefix::ROOM_BY_UNIT, unit).after_id(after);
+    range.indexed_rows(view, Order::Ascending, limit, room)
 }

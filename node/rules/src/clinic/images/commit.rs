@@ -52,85 +52,77 @@ impl Rule for CommitUpload {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.upload;
-        let receipts = &self.receipts;
-        reject_if(receipts.iter().any(|receipt| receipt.upload != id), Rejection::Invalid { field: Field::Receipts })?;
+        require(self.receipts.iter().all(|receipt| receipt.upload == id), Field::Receipts)?;
         let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
-        if matches!(row.state, UploadState::Committed(_)) {
+        if row.is_committed() {
             return Ok(Effects::unchanged(1));
         }
         let mut overlay = Overlay::new(context.view);
         for ManifestPart { part, chunks } in &self.parts {
-            let effects = put_part(&RuleContext { view: &overlay, ..*context }, id, *part, chunks)?;
-            overlay.write(effects.changes);
+            overlay.write(put_part(&RuleContext { view: &overlay, ..*context }, id, *part, chunks)?.changes);
         }
-        if !receipts.is_empty() {
-            let effects = put_receipts(&RuleContext { view: &overlay, ..*context }, receipts)?;
-            overlay.write(effects.changes);
+        if !self.receipts.is_empty() {
+            overlay.write(put_receipts(&RuleContext { view: &overlay, ..*context }, &self.receipts)?.changes);
         }
-        let effects =
-            commit_open_upload(&RuleContext { view: &overlay, ..*context }, id, row, self.extracted.as_ref())?;
+        let effects = self.commit(&RuleContext { view: &overlay, ..*context }, row)?;
         let mut changes = overlay.into_changes();
         changes.extend(effects.changes);
         Ok(Effects { changes, ..effects })
     }
 }
 
-/// Checks, in this order: the upload is open, its lease has not expired, the patient's consent still allows the image, and each
-/// part exists and has receipts from current stores on [`SITES_MIN`] sites.
-fn commit_open_upload(
-    context: &RuleContext<'_>,
-    id: UploadId,
-    row: UploadRow,
-    extracted: Option<&Sealed>,
-) -> RuleResult {
-    let view = context.view;
-    reject_if(row.state != UploadState::Open, Rejection::UploadClosed)?;
-    reject_if(context.now >= row.lease_until, Rejection::LeaseOver)?;
-    check_patient_active_if_any(view, row.patient)?;
-    check_consent(view, context.now, row.category(), row.patient, row.consent)?;
+impl CommitUpload {
+    /// Checks, in this order: the upload is open, its lease has not expired, the patient's consent still allows the image, and each
+    /// part exists and has receipts from current stores on [`SITES_MIN`] sites.
+    fn commit(&self, context: &RuleContext<'_>, row: UploadRow) -> RuleResult {
+        let id = self.upload;
+        let view = context.view;
+        reject_if(row.state != UploadState::Open, Rejection::UploadClosed)?;
+        reject_if(context.now >= row.lease_until, Rejection::LeaseOver)?;
+        check_patient_active_if_any(view, row.patient)?;
+        check_consent(view, context.now, row.category(), row.patient, row.consent)?;
 
-    let mut changes = Changes::new();
-    let mut accounting = StoreAccounting::new(view);
-    let mut assign_part_to_node = |part: u32, part_row: &PartRow| -> Result<(), RuleError> {
-        let part_id = PartId { upload: id, part };
-        let copies = status::copies_of_part(view, part_id, part_row)?;
-        if copies.sites < SITES_MIN && !planted(Bug::OneSiteEnough) {
-            return Err(Rejection::TooFewSites { part, sites: copies.sites }.into());
+        let mut accounting = StoreAccounting::new(view);
+        let mut assign_part_to_node = |part: u32, part_row: &PartRow| -> Result<(), RuleError> {
+            let part_id = PartId { upload: id, part };
+            let sites = status::copies_of_part(view, part_id, part_row)?.sites;
+            reject_if(sites < SITES_MIN && !planted(Bug::OneSiteEnough), Rejection::TooFewSites { part, sites })?;
+            for node in &row.placement {
+                accounting.assign_part(*node, context.now, part_id, part_row)?;
+            }
+            Ok(())
+        };
+        for part in 0..part_count(row.bytes) {
+            let part_row =
+                rows::part(view, PartId { upload: id, part })?.ok_or(Rejection::ManifestIncomplete { part })?;
+            assign_part_to_node(part, &part_row)?;
         }
-        for node in &row.placement {
-            accounting.assign_part_to_node(&mut changes, *node, context.now, part_id, part_row)?;
+        let thumbnail = rows::part(view, PartId { upload: id, part: PART_OF_THUMBNAIL })?;
+        if let Some(part_row) = &thumbnail {
+            assign_part_to_node(PART_OF_THUMBNAIL, part_row)?;
         }
-        Ok(())
-    };
-    for part in 0..part_count(row.bytes) {
-        let part_row = rows::part(view, PartId { upload: id, part })?.ok_or(Rejection::ManifestIncomplete { part })?;
-        assign_part_to_node(part, &part_row)?;
-    }
-    let thumbnail = rows::part(view, PartId { upload: id, part: PART_OF_THUMBNAIL })?;
-    if let Some(part_row) = &thumbnail {
-        assign_part_to_node(PART_OF_THUMBNAIL, part_row)?;
-    }
-    accounting.write_totals(&mut changes);
+        let mut changes = accounting.into_changes();
 
-    let mut head = rows::image_counters(view)?;
-    head.open_uploads = head.open_uploads.saturating_sub(1);
-    head.images = head.images.saturating_add(1);
-    head.image_bytes = head.image_bytes.saturating_add(row.bytes);
-    let image = ImageRow {
-        thumbnail: thumbnail.is_some(),
-        extracted: extracted.cloned(),
-        ..ImageRow::from_upload(id, &row, context.now)
-    };
-    put(&mut changes, rows::image_counters_row_key(), &head);
-    put(&mut changes, rows::image_row_key(row.image), &image);
-    add_to_indexes(&mut changes, row.image, &image);
-    delete(&mut changes, rows::upload_lease_row_key(row.lease_until, id));
-    if let Some(patient) = row.patient {
-        delete(&mut changes, rows::upload_by_patient_key(patient, id));
+        let mut head = rows::image_counters(view)?;
+        head.open_uploads = head.open_uploads.saturating_sub(1);
+        head.images = head.images.saturating_add(1);
+        head.image_bytes = head.image_bytes.saturating_add(row.bytes);
+        let image = ImageRow {
+            thumbnail: thumbnail.is_some(),
+            extracted: self.extracted.clone(),
+            ..ImageRow::from_upload(id, &row, context.now)
+        };
+        put(&mut changes, rows::image_counters_row_key(), &head);
+        put(&mut changes, rows::image_row_key(row.image), &image);
+        add_to_indexes(&mut changes, row.image, &image);
+        delete(&mut changes, rows::upload_lease_row_key(row.lease_until, id));
+        if let Some(patient) = row.patient {
+            delete(&mut changes, rows::upload_by_patient_key(patient, id));
+        }
+        let state = UploadState::Committed(context.now);
+        put(&mut changes, rows::upload_row_key(id), &UploadRow { state, content: Sealed::default(), ..row });
+        Ok(Effects::changed(1, changes))
     }
-    let state = UploadState::Committed(context.now);
-    put(&mut changes, rows::upload_row_key(id), &UploadRow { state, content: Sealed::default(), ..row });
-    Ok(Effects::changed(1, changes))
 }
 
 /// Adds a file to the indexes of its patient or unit.

@@ -16,13 +16,11 @@ use crate::base::id::{ConsentId, PatientId};
 use crate::base::time::ClusterTime;
 use crate::base::view::View;
 use crate::clinic::consents::covers_purpose_now;
-use crate::clinic::consents::rows::{
-    ConsentRow, Purpose, consent, consents_of_patient, has_objection, is_revoked_by_undo,
-};
+use crate::clinic::consents::rows::{ConsentRow, Purpose, all_consents, consent, has_objection, is_revoked_by_undo};
 use crate::clinic::patients::rows::merged_registrations;
 use crate::model::limits::reject_if;
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
+use crate::model::row::ViewResult;
 use crate::model::rule::RuleError;
 
 /// Rejects another patient's consent. For an image, also rejects what the table in the module comment does not allow.
@@ -45,11 +43,7 @@ pub(super) fn check_consent(
         return Ok(());
     }
     reject_if(row.revoked_at.is_some(), Rejection::Revoked)?;
-    if covers_purpose_now(view, &row, Purpose::ClinicalImages, at)? {
-        Ok(())
-    } else {
-        Err(Rejection::NoImageConsent.into())
-    }
+    Ok(reject_if(!covers_purpose_now(view, &row, Purpose::ClinicalImages, at)?, Rejection::NoImageConsent)?)
 }
 
 /// Whether even an import needs a consent for this patient's images. Any revocation counts, because another system may have
@@ -73,39 +67,22 @@ pub fn file_read_rejection(view: &dyn View, image: &ImageRow, at: ClusterTime) -
             has_objection(view, patient)? || has_revoked_consent(view, patient, &is_about_images)?
         }
     };
-    if !is_blocked
-        || any_consent_matches(view, patient, &|_, row| covers_purpose_now(view, row, Purpose::ClinicalImages, at))?
-    {
-        return Ok(None);
-    }
-    Ok(Some(Rejection::Revoked))
+    let covers_images = |_, row: &ConsentRow| covers_purpose_now(view, row, Purpose::ClinicalImages, at);
+    Ok((is_blocked && !any_consent_matches(view, patient, &covers_images)?).then_some(Rejection::Revoked))
 }
 
 /// A revocation by the undo of an import is not the patient's, and does not count.
-fn has_revoked_consent(
-    view: &dyn View,
-    patient: PatientId,
-    predicate: &dyn Fn(&ConsentRow) -> bool,
-) -> ViewResult<bool> {
-    any_consent_matches(view, patient, &|id, row| Ok(predicate(row) && !is_revoked_by_undo(view, id)?))
+fn has_revoked_consent(view: &dyn View, patient: PatientId, test: &dyn Fn(&ConsentRow) -> bool) -> ViewResult<bool> {
+    any_consent_matches(view, patient, &|id, row| Ok(test(row) && !is_revoked_by_undo(view, id)?))
 }
 
 type ConsentPredicate<'a> = &'a dyn Fn(ConsentId, &ConsentRow) -> ViewResult<bool>;
 
 fn any_consent_matches(view: &dyn View, patient: PatientId, test: ConsentPredicate<'_>) -> ViewResult<bool> {
-    for registration in merged_registrations(view, patient)? {
-        let mut after = None;
-        loop {
-            let page = consents_of_patient(view, registration, after, PAGE_ROWS_MAX)?;
-            for (id, row) in &page {
-                if test(*id, row)? {
-                    return Ok(true);
-                }
-            }
-            match page.last() {
-                Some((last, _)) if page.len() == PAGE_ROWS_MAX => after = Some(*last),
-                _ => break,
-            }
+    for entry in merged_registrations(view, patient)?.into_iter().flat_map(|id| all_consents(view, id)) {
+        let (id, row) = entry?;
+        if test(id, &row)? {
+            return Ok(true);
         }
     }
     Ok(false)

@@ -29,24 +29,13 @@ pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> ViewResult<Change
         return Err(ViewFault::Row { prefix: prefix::UPLOAD.byte() });
     };
     let mut accounting = StoreAccounting::new(view);
-    let mut changes = Changes::new();
     for (part, _) in rows::parts(view, id, None, PAGE_ROWS_MAX)? {
         for node in &upload.placement {
-            accounting.unassign_part_from_node(&mut changes, *node, at, PartId { upload: id, part })?;
+            accounting.unassign_part(*node, at, PartId { upload: id, part })?;
         }
     }
-    accounting.write_totals(&mut changes);
+    let mut changes = accounting.into_changes();
     // The head counts only open uploads and this one is committed, so a dummy head is passed.
     close_upload(view, id, upload, &mut ImageCounters::default(), &mut changes)?;
-    Ok(changes)
-}
-
-/// Ends an upload that is still open.
-pub(crate) fn erase_upload(view: &dyn View, id: UploadId, row: UploadRow) -> ViewResult<Changes> {
-    debug_assert_eq!(row.state, UploadState::Open);
-    let mut head = rows::image_counters(view)?;
-    let mut changes = Changes::new();
-    close_upload(view, id, row, &mut head, &mut changes)?;
-    put(&mut changes, rows::image_counters_row_key(), &head);
     Ok(changes)
 }

@@ -40,24 +40,8 @@ impl NewImage {
 
     /// Builds the file's row for the time that it waits in the outbox. The row has a nil upload id.
     pub fn forecast_row(self, sent_by: ActorId, at: ClusterTime, extracted: Sealed) -> ImageRow {
-        let Self { image: _, patient, unit, visit, consent, kind, media_type, bytes, taken_at, content, .. } = self;
-        ImageRow {
-            upload: UploadId::default(),
-            patient,
-            unit,
-            visit,
-            consent,
-            kind,
-            media_type,
-            bytes,
-            taken_at,
-            committed_at: at,
-            sent_by,
-            thumbnail: false,
-            content,
-            extracted: Some(extracted),
-            withdrawal: None,
-        }
+        let row = ImageRow::from_upload(UploadId::default(), &self.into_upload_row(sent_by, at), at);
+        ImageRow { extracted: Some(extracted), ..row }
     }
 }
 

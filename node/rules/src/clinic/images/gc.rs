@@ -11,10 +11,10 @@ use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::limits::require;
+use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{PAGE_ROWS_MAX, ViewResult, delete, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::ops::members::rows::{chunk_store, chunk_stores};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -99,9 +99,8 @@ impl Rule for DropPart {
         let id = self.upload;
         let view = context.view;
         let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
-        if row.state != UploadState::Closed || rows::has_open_upload(view, row.patient)? {
-            return Err(Rejection::StillInUse.into());
-        }
+        let is_in_use = row.state != UploadState::Closed || rows::has_open_upload(view, row.patient)?;
+        reject_if(is_in_use, Rejection::StillInUse)?;
         let item = PartId { upload: id, part: self.part };
         let part_row = rows::part(view, item)?.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
         let mut batch = TombstoneBatch::new(context, row.patient)?;
@@ -141,9 +140,7 @@ pub struct PutTombstones {
 }
 
 impl Rule for PutTombstones {
-    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
-        Ok(right_to_note_copies(self.node))
-    }
+    requires_right!(Module::Images, Action::NoteCopies, Object::Node(self.node));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_chunk_count(&self.chunks)
@@ -175,9 +172,7 @@ pub struct FinishGc {
 }
 
 impl Rule for FinishGc {
-    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
-        Ok(right_to_note_copies(self.node))
-    }
+    requires_right!(Module::Images, Action::NoteCopies, Object::Node(self.node));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_chunk_count(&self.chunks)
@@ -195,9 +190,8 @@ impl Rule for FinishGc {
         let mut changes = Changes::new();
         let distinct: BTreeSet<ChunkWithTombstoneEpoch> = self.chunks.iter().copied().collect();
         for ChunkWithTombstoneEpoch { chunk, epoch } in distinct {
-            let Some(mut row) = rows::tombstone(context.view, chunk)?.filter(|row| row.epoch == epoch) else {
-                continue;
-            };
+            let row = rows::tombstone(context.view, chunk)?;
+            let Some(mut row) = row.filter(|row| row.epoch == epoch) else { continue };
             let before = row.waiting.len();
             row.waiting.retain(waits);
             if row.waiting.is_empty() {
@@ -214,10 +208,6 @@ impl Rule for FinishGc {
         put(&mut changes, rows::image_counters_row_key(), &head);
         Ok(Effects::changed(0, changes))
     }
-}
-
-fn right_to_note_copies(node: NodeId) -> Right {
-    Right::new(Module::Images, Action::NoteCopies, Object::Node(node))
 }
 
 fn check_chunk_count(chunks: &[ChunkWithTombstoneEpoch]) -> Result<(), Rejection> {

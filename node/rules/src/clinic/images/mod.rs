@@ -31,9 +31,10 @@ mod status;
 mod upload;
 mod withdrawal;
 
-pub(crate) use erasure::{discard_upload, erase_file, erase_upload};
+pub(crate) use erasure::{discard_upload, erase_file};
 pub(crate) use restic_file::store_restic_file;
 pub(crate) use rights::{document_scope, scope, unit_document_scope};
+pub(crate) use upload::erase_upload;
 
 pub use category::{CONSENT_FORM_KIND, FileCategory};
 pub use commit::CommitUpload;

@@ -18,13 +18,9 @@ use crate::ops::members::rows::{ChunkTotals, StoreRow};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Checks that the nodes have registered stores on at least two sites, and returns them sorted. `check_limits` has checked the
-/// length.
-pub(super) fn check_two_sites(view: &dyn View, placement: &[NodeId]) -> Result<Vec<NodeId>, RuleError> {
-    check_sites(view, placement, SITES_MIN)
-}
-
-fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<Vec<NodeId>, RuleError> {
+/// Checks that the nodes have registered stores on at least `sites_min` sites, and returns them sorted. `check_limits` has checked
+/// the length.
+pub(super) fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<Vec<NodeId>, RuleError> {
     let nodes: BTreeSet<NodeId> = placement.iter().copied().collect();
     let mut sites = BTreeSet::new();
     for node in &nodes {
@@ -71,28 +67,32 @@ impl Rule for RePlace {
             for (part, part_row) in rows::parts(context.view, id, None, PAGE_ROWS_MAX)? {
                 let part_id = PartId { upload: id, part };
                 for node in row.placement.iter().filter(|node| !placement.contains(node)) {
-                    accounting.unassign_part_from_node(&mut changes, *node, at, part_id)?;
+                    accounting.unassign_part(*node, at, part_id)?;
                 }
                 for node in placement.iter().filter(|node| !row.placement.contains(node)) {
-                    accounting.assign_part_to_node(&mut changes, *node, at, part_id, &part_row)?;
+                    accounting.assign_part(*node, at, part_id, &part_row)?;
                 }
             }
-            accounting.write_totals(&mut changes);
+            changes = accounting.into_changes();
         }
         put(&mut changes, rows::upload_row_key(id), &UploadRow { placement, ..row });
         Ok(Effects::changed(0, changes))
     }
 }
 
+type TotalsChange = fn(ChunkTotals, ChunkTotals) -> ChunkTotals;
+
 /// Updates the parts that nodes should hold, and each store's totals, while one command is decided.
 pub(super) struct StoreAccounting<'a> {
     view: &'a dyn View,
     stores: BTreeMap<NodeId, StoreRow>,
+    /// The rows to write, without the stores' totals.
+    pub(super) changes: Changes,
 }
 
 impl<'a> StoreAccounting<'a> {
     pub(super) fn new(view: &'a dyn View) -> Self {
-        Self { view, stores: BTreeMap::new() }
+        Self { view, stores: BTreeMap::new(), changes: Changes::new() }
     }
 
     fn cached_store(&mut self, node: NodeId) -> ViewResult<Option<&mut StoreRow>> {
@@ -104,30 +104,18 @@ impl<'a> StoreAccounting<'a> {
         Ok(self.stores.get_mut(&node))
     }
 
-    /// Records that a node should hold a part, which the node may have already.
-    pub(super) fn assign_part_to_node(
-        &mut self,
-        changes: &mut Changes,
-        node: NodeId,
-        committed_at: ClusterTime,
-        part_id: PartId,
-        part: &PartRow,
-    ) -> ViewResult {
+    /// Records that a node should hold a part, which the node may have already. `at` is the time of the commit.
+    pub(super) fn assign_part(&mut self, node: NodeId, at: ClusterTime, part_id: PartId, part: &PartRow) -> ViewResult {
         let received = rows::receipt(self.view, part_id, node)?.map(|receipt| receipt.incarnation);
         // The count fits, because a part has at most 512 chunks.
         let chunks = u32::try_from(part.chunks.len()).unwrap_or(u32::MAX);
         let row = ExpectedPartRow { chunks, bytes: part.stored_bytes(), received };
-        put(changes, rows::expected_part_row_key(node, committed_at, part_id), &row);
+        put(&mut self.changes, rows::expected_part_row_key(node, at, part_id), &row);
         self.update_totals(node, &row, ChunkTotals::plus)
     }
 
     /// Adds a row to, or subtracts it from, the store's expected and received totals.
-    fn update_totals(
-        &mut self,
-        node: NodeId,
-        row: &ExpectedPartRow,
-        change: fn(ChunkTotals, ChunkTotals) -> ChunkTotals,
-    ) -> ViewResult {
+    fn update_totals(&mut self, node: NodeId, row: &ExpectedPartRow, change: TotalsChange) -> ViewResult {
         let Some(store) = self.cached_store(node)? else { return Ok(()) };
         store.expected = change(store.expected, row.totals());
         if row.received == Some(store.incarnation) {
@@ -137,40 +125,29 @@ impl<'a> StoreAccounting<'a> {
     }
 
     /// Records that a node no longer needs to hold a part.
-    pub(super) fn unassign_part_from_node(
-        &mut self,
-        changes: &mut Changes,
-        node: NodeId,
-        committed_at: ClusterTime,
-        part_id: PartId,
-    ) -> ViewResult {
+    pub(super) fn unassign_part(&mut self, node: NodeId, committed_at: ClusterTime, part_id: PartId) -> ViewResult {
         let Some(row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
-        delete(changes, rows::expected_part_row_key(node, committed_at, part_id));
+        delete(&mut self.changes, rows::expected_part_row_key(node, committed_at, part_id));
         self.update_totals(node, &row, ChunkTotals::minus)
     }
 
     /// Records that a node's registered store has a part. Ignored if the part is not placed on that node.
-    pub(super) fn record_receipt(
-        &mut self,
-        changes: &mut Changes,
-        node: NodeId,
-        committed_at: ClusterTime,
-        part_id: PartId,
-    ) -> ViewResult {
+    pub(super) fn record_receipt(&mut self, node: NodeId, committed_at: ClusterTime, part_id: PartId) -> ViewResult {
         let Some(mut row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
         let Some(store) = self.cached_store(node)? else { return Ok(()) };
         if row.received != Some(store.incarnation) {
             row.received = Some(store.incarnation);
             store.received = store.received.plus(row.totals());
-            put(changes, rows::expected_part_row_key(node, committed_at, part_id), &row);
+            put(&mut self.changes, rows::expected_part_row_key(node, committed_at, part_id), &row);
         }
         Ok(())
     }
 
-    /// Writes the stores' updated totals.
-    pub(super) fn write_totals(self, changes: &mut Changes) {
+    /// Returns the rows to write, with the stores' updated totals.
+    pub(super) fn into_changes(mut self) -> Changes {
         for (node, row) in self.stores {
-            put(changes, members::rows::store_row_key(node), &row);
+            put(&mut self.changes, members::rows::store_row_key(node), &row);
         }
+        self.changes
     }
 }

@@ -6,7 +6,7 @@ use super::placement::StoreAccounting;
 use super::rights::right_on_upload;
 use super::rows::{self, ImageCounters, PartId, ReceiptRow, UploadState};
 use crate::base::id::{NodeId, PartDigest, StoreIncarnation, UploadId};
-use crate::base::view::{Changes, View};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
@@ -69,7 +69,6 @@ impl Rule for PutReceipts {
 /// Stores the valid receipts. Receipts may arrive in any order and repeatedly, and a newer one replaces the stored one.
 pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> RuleResult {
     let head = rows::image_counters(context.view)?;
-    let mut changes = Changes::new();
     let mut accounting = StoreAccounting::new(context.view);
     let mut seen = BTreeSet::new();
     let (mut first_refusal, mut has_valid_receipt) = (None, false);
@@ -78,13 +77,13 @@ pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> R
         if !seen.insert((part_id, receipt.node)) {
             continue;
         }
-        match check_receipt(context.view, &head, part_id, receipt) {
+        match check_receipt(context.view, &head, receipt) {
             Err(RuleError::Rejected(rejection)) => {
                 first_refusal.get_or_insert(rejection);
                 continue;
             }
             Err(fault) => return Err(fault),
-            Ok(UploadState::Committed(at)) => accounting.record_receipt(&mut changes, receipt.node, at, part_id)?,
+            Ok(UploadState::Committed(at)) => accounting.record_receipt(receipt.node, at, part_id)?,
             Ok(UploadState::Open | UploadState::Closed) => {}
         }
         has_valid_receipt = true;
@@ -92,34 +91,26 @@ pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> R
         let before = rows::receipt(context.view, part_id, receipt.node)?;
         let newer = before.is_none_or(|b| b.incarnation != row.incarnation || b.gc_epoch < row.gc_epoch);
         if newer {
-            put(&mut changes, rows::receipt_row_key(part_id, receipt.node), &row);
+            put(&mut accounting.changes, rows::receipt_row_key(part_id, receipt.node), &row);
         }
     }
     match first_refusal {
         Some(rejection) if !has_valid_receipt => Err(rejection.into()),
-        _ if changes.is_empty() => Ok(Effects::unchanged(0)),
-        _ => {
-            accounting.write_totals(&mut changes);
-            Ok(Effects::changed(0, changes))
-        }
+        _ if accounting.changes.is_empty() => Ok(Effects::unchanged(0)),
+        _ => Ok(Effects::changed(0, accounting.into_changes())),
     }
 }
 
 /// Checks that a receipt is valid, and returns the state of its upload.
-fn check_receipt(
-    view: &dyn View,
-    head: &ImageCounters,
-    part_id: PartId,
-    receipt: &Receipt,
-) -> Result<UploadState, RuleError> {
-    let upload = rows::upload(view, part_id.upload)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
+fn check_receipt(view: &dyn View, head: &ImageCounters, receipt: &Receipt) -> Result<UploadState, RuleError> {
+    let upload = rows::upload(view, receipt.upload)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
     reject_if(upload.state == UploadState::Closed, Rejection::UploadClosed)?;
     let store = members::rows::live_store(view, receipt.node)?.ok_or(Rejection::StoreRefused)?;
     reject_if(store.incarnation != receipt.incarnation, Rejection::StoreRefused)?;
-    let part = rows::part(view, part_id)?.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
+    let part = rows::part(view, PartId { upload: receipt.upload, part: receipt.part })?;
+    let part = part.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
     // No node can have applied an epoch that this state has not reached yet.
-    if part.digest != receipt.digest || !(part.epoch..=head.epoch).contains(&receipt.gc_epoch) {
-        return Err(Rejection::ReceiptRefused.into());
-    }
+    let has_valid_epoch = (part.epoch..=head.epoch).contains(&receipt.gc_epoch);
+    reject_if(part.digest != receipt.digest || !has_valid_epoch, Rejection::ReceiptRefused)?;
     Ok(upload.state)
 }

@@ -83,12 +83,10 @@ pub(crate) fn store_restic_file(
     let part_id = PartId { upload: id, part: 0 };
     let part = rows::part(&edit, part_id)?.ok_or(ViewFault::Row { prefix: prefix::PART.byte() })?;
     let mut accounting = StoreAccounting::new(&edit);
-    let mut changes = Changes::new();
     for node in &row.placement {
-        accounting.assign_part_to_node(&mut changes, *node, context.now, part_id, &part)?;
+        accounting.assign_part(*node, context.now, part_id, &part)?;
     }
-    accounting.write_totals(&mut changes);
-    edit.write(changes);
+    edit.write(accounting.into_changes());
     row.state = UploadState::Committed(context.now);
     edit.put(rows::upload_row_key(id), &row);
     Ok(edit.into_changes())

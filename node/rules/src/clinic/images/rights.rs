@@ -51,14 +51,10 @@ pub fn may_read_consent_form(actor: &Actor, row: &ImageRow) -> bool {
         && RightScope::OwnUnit.covers(actor, Some(row.unit))
 }
 
-pub(super) fn right_on_file(
-    category: FileCategory,
-    id: ImageId,
-    patient: Option<PatientId>,
-    unit: UnitId,
-    action: Action,
-) -> Right {
-    Right { unit: Some(unit), patient, ..Right::new(category.module(), action, category.audit_object(id)) }
+impl FileCategory {
+    pub(super) fn right(self, id: ImageId, patient: Option<PatientId>, unit: UnitId, action: Action) -> Right {
+        Right { unit: Some(unit), patient, ..Right::new(self.module(), action, self.audit_object(id)) }
+    }
 }
 
 /// An action on an upload needs the same right as that action on the resulting image.
@@ -67,14 +63,14 @@ pub(super) fn right_on_upload(view: &dyn View, upload: UploadId, action: Action)
         Some(row) if row.is_backup() => {
             Right { unit: Some(row.unit), ..Right::new(Module::Backups, action, Object::Many) }
         }
-        Some(row) => right_on_file(row.category(), row.image, row.patient, row.unit, action),
+        Some(row) => row.category().right(row.image, row.patient, row.unit, action),
         None => Right::new(Module::Images, action, Object::Many),
     })
 }
 
 pub(super) fn right_on_image(view: &dyn View, id: ImageId, action: Action) -> ViewResult<Right> {
     Ok(match rows::image(view, id)? {
-        Some(row) => right_on_file(row.category(), id, row.patient, row.unit, action),
+        Some(row) => row.category().right(id, row.patient, row.unit, action),
         None => Right::new(Module::Images, action, Object::Image(id)),
     })
 }

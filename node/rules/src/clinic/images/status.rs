@@ -7,7 +7,7 @@ use crate::base::id::{DiskId, NodeId, StoreIncarnation, UploadId};
 use crate::base::view::View;
 use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
 use crate::ops::members;
-use crate::ops::members::rows::StoreRow;
+use crate::ops::members::rows::{NodeDescription, StoreRow};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A node with a live chunk store.
@@ -31,11 +31,8 @@ impl ChunkHolder {
             return Ok(None);
         };
         let StoreRow { incarnation, disk, medium, .. } = store;
-        let description = row.description;
-        let site = description.site;
-        let country = description.country;
-        let off_site = !description.keyed;
-        Ok(Some(Self { incarnation, disk, medium, site, country, off_site }))
+        let NodeDescription { site, country, keyed, .. } = row.description;
+        Ok(Some(Self { incarnation, disk, medium, site, country, off_site: !keyed }))
     }
 }
 
@@ -48,13 +45,15 @@ pub struct ChunkHolders {
 impl ChunkHolders {
     /// Reads the current holders, at most [`PAGE_ROWS_MAX`].
     pub fn read(view: &dyn View) -> ViewResult<Self> {
-        let mut holders = BTreeMap::new();
-        for (node, _) in members::rows::chunk_stores(view, None, PAGE_ROWS_MAX)? {
-            if let Some(holder) = ChunkHolder::read_for(view, node)? {
-                holders.insert(node, holder);
-            }
+        Self::read_among(view, members::rows::chunk_stores(view, None, PAGE_ROWS_MAX)?.iter().map(|(node, _)| *node))
+    }
+
+    fn read_among(view: &dyn View, nodes: impl Iterator<Item = NodeId>) -> ViewResult<Self> {
+        let mut by_node = BTreeMap::new();
+        for node in nodes {
+            by_node.extend(ChunkHolder::read_for(view, node)?.map(|holder| (node, holder)));
         }
-        Ok(Self { by_node: holders })
+        Ok(Self { by_node })
     }
 
     /// The holders that may take further files, because they are not leaving the cluster.
@@ -87,13 +86,8 @@ pub struct CopyCounts {
 /// Counts the copies of one part. Receipts of lost stores, and receipts older than the part's deletion epoch, are ignored.
 pub(super) fn copies_of_part(view: &dyn View, part_id: PartId, part: &PartRow) -> ViewResult<CopyCounts> {
     let receipts = rows::receipts(view, part_id)?;
-    let mut holders = BTreeMap::new();
-    for (node, _) in &receipts {
-        if let Some(holder) = ChunkHolder::read_for(view, *node)? {
-            holders.insert(*node, holder);
-        }
-    }
-    Ok(count_copies(&ChunkHolders { by_node: holders }, part, &receipts))
+    let holders = ChunkHolders::read_among(view, receipts.iter().map(|(node, _)| *node))?;
+    Ok(count_copies(&holders, part, &receipts))
 }
 
 fn count_copies(holders: &ChunkHolders, part: &PartRow, receipts: &[(NodeId, ReceiptRow)]) -> CopyCounts {

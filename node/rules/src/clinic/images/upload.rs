@@ -5,16 +5,18 @@
 use super::category::{CONSENT_FORM_KIND, FileCategory, file_methods};
 use super::consent::check_consent;
 use super::limits::{
-    EXPIRED_MAX, IMAGE_CONTENT_BYTES_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_lease_length, check_placement_length,
+    EXPIRED_MAX, IMAGE_CONTENT_BYTES_MAX, OPEN_UPLOADS_MAX, SITES_MIN, UPLOAD_MS_MAX, check_lease_length,
+    check_placement_length,
 };
 use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, is_valid_part, part_digest};
 use super::placement;
-use super::rights::{right_on_file, right_on_upload};
+use super::rights::right_on_upload;
 use super::rows::{self, ChunkRow, ImageCounters, PartId, PartRow, UploadRow, UploadState};
 use crate::base::id::*;
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View};
+use crate::clinic::effects::{affected_in_unit, unchanged_or_exists};
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{agenda, directory, identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
@@ -22,7 +24,7 @@ use crate::model::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
 use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_kind, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{ViewResult, delete, put, put_marker};
-use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::values::Sealed;
 use crate::ops::keys::rows::KeyOwner;
 use minicbor::{Decode, Encode};
@@ -79,16 +81,35 @@ impl NewImage {
         check_not_nil(&[self.image.is_nil()])?;
         require(is_valid_kind(&self.kind), Field::Kind)?;
         require(self.media_type != MediaType::Backup, Field::Kind)?;
-        match self.category() {
-            FileCategory::Images => require(self.patient.is_some(), Field::Id)?,
-            FileCategory::Documents | FileCategory::UnitDocuments => {
-                require(self.consent.is_none() || self.is_consent_form(), Field::Kind)?
-            }
-        }
+        require(self.category() != FileCategory::Images || self.patient.is_some(), Field::Id)?;
+        let may_name_consent = self.category() == FileCategory::Images || self.is_consent_form();
+        require(self.consent.is_none() || may_name_consent, Field::Kind)?;
         require(self.visit.is_none() || self.patient.is_some(), Field::Visit)?;
         require((1..=IMAGE_BYTES_MAX).contains(&self.bytes), Field::Size)?;
         check_time_range(&[self.taken_at])?;
         check_content_sizes(&[&self.content])
+    }
+
+    /// Builds the row of an upload that opens at `at`, and has neither a placement nor a lease yet.
+    pub(super) fn into_upload_row(self, opened_by: ActorId, at: ClusterTime) -> UploadRow {
+        let Self { image, patient, unit, visit, consent, kind, media_type, bytes, taken_at, content, .. } = self;
+        UploadRow {
+            image,
+            patient,
+            unit,
+            visit,
+            consent,
+            kind,
+            media_type,
+            bytes,
+            taken_at,
+            content,
+            placement: Vec::new(),
+            opened_at: at,
+            opened_by,
+            lease_until: at,
+            state: UploadState::Open,
+        }
     }
 }
 
@@ -130,14 +151,13 @@ pub struct OpenUpload {
 impl Rule for OpenUpload {
     fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let new = &self.image;
-        Ok(right_on_file(new.category(), new.image, new.patient, new.unit, Action::Create))
+        Ok(new.category().right(new.image, new.patient, new.unit, Action::Create))
     }
 
     fn required_level(&self) -> u32 {
+        let is_large = self.image.content.as_bytes().len() > IMAGE_CONTENT_BYTES_MAX;
         match self.image.media_type {
-            _ if self.image.tokens.is_some() || self.image.content.as_bytes().len() > IMAGE_CONTENT_BYTES_MAX => {
-                LEVEL_7
-            }
+            _ if self.image.tokens.is_some() || is_large => LEVEL_7,
             _ if self.image.lacks_consent() => LEVEL_5,
             MediaType::Jpeg | MediaType::Png | MediaType::Dicom | MediaType::Webp | MediaType::Heic => LEVEL_FIRST,
             MediaType::Document | MediaType::Tiff | MediaType::Bmp | MediaType::Backup => LEVEL_5,
@@ -157,40 +177,21 @@ impl Rule for OpenUpload {
         let view = context.view;
         require(!new.lacks_consent() || context.import.is_some(), Field::Id)?;
         if let Some(row) = rows::upload(view, id)? {
-            return match (is_same_upload(&row, new), row.state) {
-                (false, _) => Err(Rejection::Exists { what: ObjectKind::Upload }.into()),
-                (true, UploadState::Closed) => Err(Rejection::UploadClosed.into()),
-                (true, UploadState::Open) => Ok(Effects::unchanged(0)),
-                // Reporting success would mislead the sender if the file is withdrawn, because no list shows it.
-                (true, UploadState::Committed(_)) => match rows::image(view, row.image)? {
-                    Some(image) if image.withdrawal.is_some() => Err(Rejection::FileWithdrawn.into()),
-                    _ => Ok(Effects::unchanged(0)),
-                },
-            };
+            reject_if(!is_same_upload(&row, new), Rejection::Exists { what: ObjectKind::Upload })?;
+            reject_if(row.state == UploadState::Closed, Rejection::UploadClosed)?;
+            // Reporting success would mislead the sender if the file is withdrawn, because no list shows it.
+            let image = if row.is_committed() { rows::image(view, row.image)? } else { None };
+            reject_if(image.is_some_and(|image| image.withdrawal.is_some()), Rejection::FileWithdrawn)?;
+            return Ok(Effects::unchanged(0));
         }
         reject_if(rows::upload_of_image(view, new.image)?.is_some(), Rejection::Exists { what: ObjectKind::Image })?;
         check_new_file(view, context.now, new)?;
-        let placement = placement::check_two_sites(view, &self.placement)?;
+        let placement = placement::check_sites(view, &self.placement, SITES_MIN)?;
         let mut head = rows::image_counters(view)?;
         reject_if(head.open_uploads >= OPEN_UPLOADS_MAX, Rejection::TooManyUploads)?;
         head.open_uploads = head.open_uploads.saturating_add(1);
-        let row = UploadRow {
-            image: new.image,
-            patient: new.patient,
-            unit: new.unit,
-            visit: new.visit,
-            consent: new.consent,
-            kind: new.kind.clone(),
-            media_type: new.media_type,
-            bytes: new.bytes,
-            taken_at: new.taken_at,
-            content: new.content.clone(),
-            placement,
-            opened_at: context.now,
-            opened_by: context.actor.id,
-            lease_until: lease_end(context.now, self.lease_ms, context.now),
-            state: UploadState::Open,
-        };
+        let lease_until = lease_end(context.now, self.lease_ms, context.now);
+        let row = UploadRow { placement, lease_until, ..new.clone().into_upload_row(context.actor.id, context.now) };
         let mut changes = Changes::new();
         put(&mut changes, rows::image_counters_row_key(), &head);
         put(&mut changes, rows::upload_row_key(id), &row);
@@ -283,13 +284,7 @@ impl Rule for AbandonUpload {
         match row.state {
             UploadState::Closed => Ok(Effects::unchanged(0)),
             UploadState::Committed(_) => Err(Rejection::UploadClosed.into()),
-            UploadState::Open => {
-                let mut changes = Changes::new();
-                let mut head = rows::image_counters(context.view)?;
-                close_upload(context.view, id, row, &mut head, &mut changes)?;
-                put(&mut changes, rows::image_counters_row_key(), &head);
-                Ok(Effects::changed(0, changes))
-            }
+            UploadState::Open => Ok(Effects::changed(0, erase_upload(context.view, id, row)?)),
         }
     }
 }
@@ -317,12 +312,7 @@ impl Rule for ExpireIntents {
         let mut head = rows::image_counters(context.view)?;
         let mut affected = Vec::new();
         for (id, row) in expired {
-            affected.push(AffectedObject {
-                object: row.category().audit_object(row.image),
-                patient: row.patient,
-                unit: Some(row.unit),
-                version: None,
-            });
+            affected.push(affected_in_unit(row.category().audit_object(row.image), row.patient, row.unit));
             close_upload(context.view, id, row, &mut head, &mut changes)?;
         }
         put(&mut changes, rows::image_counters_row_key(), &head);
@@ -332,14 +322,12 @@ impl Rule for ExpireIntents {
 
 /// Rejects a file whose unit, patient, booking or consent is not valid for it.
 pub(super) fn check_new_file(view: &dyn View, at: ClusterTime, new: &NewImage) -> Result<(), RuleError> {
-    reject_if(directory::rows::unit(view, new.unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
+    directory::check_unit_exists(view, new.unit)?;
     check_patient_active_if_any(view, new.patient)?;
     if let Some((visit, patient)) = new.visit.zip(new.patient) {
         let row =
             agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?;
-        if !patients::rows::merged_registrations(view, patient)?.contains(&row.patient) {
-            return Err(Rejection::Invalid { field: Field::Visit }.into());
-        }
+        require(patients::rows::merged_registrations(view, patient)?.contains(&row.patient), Field::Visit)?;
     }
     check_consent(view, at, new.category(), new.patient, new.consent)
 }
@@ -354,19 +342,21 @@ pub(super) fn load_open_upload(view: &dyn View, id: UploadId) -> Result<UploadRo
     if row.state == UploadState::Open { Ok(row) } else { Err(Rejection::UploadClosed.into()) }
 }
 
+/// The stored size of each distinct chunk of a part.
+type ChunkSizes = BTreeMap<ChunkId, u32>;
+
 /// Stores a manifest part, and removes the tombstones of its chunks. Receipts older than those tombstones do not count for the
 /// part.
 pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunks: &[ChunkEntry]) -> RuleResult {
     let row = load_open_upload(context.view, id)?;
     let part_id = PartId { upload: id, part };
     if let Some(stored_part) = rows::part(context.view, part_id)? {
-        let exists = Rejection::Exists { what: ObjectKind::Part };
-        return if stored_part.chunks == chunks { Ok(Effects::unchanged(0)) } else { Err(exists.into()) };
+        return unchanged_or_exists(stored_part.chunks == chunks, 0, ObjectKind::Part);
     }
-    reject_if(!is_valid_part(row.bytes, part, chunks), Rejection::Invalid { field: Field::Chunks })?;
-    let distinct: BTreeMap<ChunkId, u32> = chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
+    require(is_valid_part(row.bytes, part, chunks), Field::Chunks)?;
+    let distinct: ChunkSizes = chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
     let mut changes = Changes::new();
-    let head = remove_tombstones(context.view, distinct.keys(), &mut changes)?;
+    let head = remove_tombstones(context.view, &distinct, &mut changes)?;
     for (chunk, stored_bytes) in distinct {
         put(&mut changes, rows::chunk_reference_row_key(chunk, part_id), &ChunkRow { stored_bytes });
     }
@@ -376,15 +366,11 @@ pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunk
 }
 
 /// Deletes the tombstones of these chunks, and returns the head with the raised epoch floor.
-fn remove_tombstones<'a>(
-    view: &dyn View,
-    chunks: impl Iterator<Item = &'a ChunkId>,
-    changes: &mut Changes,
-) -> Result<ImageCounters, RuleError> {
+fn remove_tombstones(view: &dyn View, chunks: &ChunkSizes, changes: &mut Changes) -> ViewResult<ImageCounters> {
     let before = rows::image_counters(view)?;
     let mut head = before;
     if head.tombstones > 0 && !planted(Bug::NamedUnlinked) {
-        for chunk in chunks {
+        for chunk in chunks.keys() {
             if let Some(tombstone) = rows::tombstone(view, *chunk)? {
                 delete(changes, rows::tombstone_row_key(*chunk));
                 head.epoch_floor = head.epoch_floor.max(tombstone.epoch);
@@ -396,6 +382,16 @@ fn remove_tombstones<'a>(
         put(changes, rows::image_counters_row_key(), &head);
     }
     Ok(head)
+}
+
+/// Ends an upload that is still open.
+pub(crate) fn erase_upload(view: &dyn View, id: UploadId, row: UploadRow) -> ViewResult<Changes> {
+    debug_assert_eq!(row.state, UploadState::Open);
+    let mut head = rows::image_counters(view)?;
+    let mut changes = Changes::new();
+    close_upload(view, id, row, &mut head, &mut changes)?;
+    put(&mut changes, rows::image_counters_row_key(), &head);
+    Ok(changes)
 }
 
 /// Closes an upload without an image. The image's id becomes free again, and the upload's parts wait to be dropped.

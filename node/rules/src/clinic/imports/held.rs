@@ -14,19 +14,17 @@
 //! A record that only needs a clinician's decision is stored encrypted as its first version, so the approval needs no
 //! key and keeps the id.
 
-use super::rows;
+use super::rows::{self, load_own_import};
 use crate::base::id::{ImportId, PatientId, RecordId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::clinic::records::{AddRecord, check_new_record};
+use crate::clinic::scan::RowId;
 use crate::clinic::{patients, records};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::limits::{check_not_nil, reject_if, require};
+use crate::model::limits::{check_not_nil, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{
-    Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, decode, delete, key, prefix, prefix_of, put, read, read_entries,
-    trailing_id,
-};
+use crate::model::row::{Edit, KeyRange, ViewResult, decode, delete, key, prefix, prefix_of, put, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Sealed, Tag};
 use minicbor::{Decode, Encode};
@@ -136,9 +134,7 @@ impl Rule for HoldItem {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let import = rows::import(context.view, self.row.import)?.filter(|row| row.undone_at.is_none());
-        let import = import.ok_or(Rejection::ImportClosed)?;
-        reject_if(import.author.id != context.actor.id, Rejection::Denied)?;
+        let import = load_own_import(context, self.row.import)?;
         patients::check_patient_active(context.view, self.key.patient)?;
         if held_item(context.view, self.key)?.is_some_and(|row| row.is_dismissed_for_text(self.row.text_digest))
             || records::rows::record(context.view, self.key.item)?.is_some()
@@ -261,11 +257,8 @@ fn held_item_row_key(HeldItemKey { patient, item }: HeldItemKey) -> Vec<u8> {
     key(prefix::IMPORT_HELD, &[patient.as_bytes(), item.as_bytes()])
 }
 
-fn undecided_item_index_key(
-    list: HeldItemCategory,
-    source: &str,
-    HeldItemKey { patient, item }: HeldItemKey,
-) -> Vec<u8> {
+fn undecided_item_index_key(list: HeldItemCategory, source: &str, held: HeldItemKey) -> Vec<u8> {
+    let HeldItemKey { patient, item } = held;
     key(prefix::IMPORT_WAITING, &[&[list as u8], source.as_bytes(), &[0], item.as_bytes(), patient.as_bytes()])
 }
 
@@ -274,18 +267,14 @@ pub fn held_item(view: &dyn View, key: HeldItemKey) -> ViewResult<Option<HeldIte
     read(view, &held_item_row_key(key))
 }
 
-/// The items of one registration, also dismissed ones, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// The items of one registration, also dismissed ones, beyond `after`, at most `limit` (and `PAGE_ROWS_MAX`).
 pub fn held_items_of_patient(
     view: &dyn View,
     patient: PatientId,
     after: Option<RecordId>,
     limit: usize,
 ) -> ViewResult<Vec<(RecordId, HeldItemRow)>> {
-    let cursor = after.map(|item| held_item_row_key(HeldItemKey { patient, item }));
-    let range = KeyRange::with_prefix(key(prefix::IMPORT_HELD, &[patient.as_bytes()])).after_cursor(cursor);
-    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), |key| {
-        trailing_id(key).map(RecordId::from_bytes)
-    })
+    KeyRange::of_owner(prefix::IMPORT_HELD, patient).after_id(after).entries(view, limit)
 }
 
 /// An entry of a list of waiting items.
@@ -298,7 +287,7 @@ pub struct UndecidedItem {
     pub cursor: Vec<u8>,
 }
 
-/// Lists the undecided items of one source or of all, beyond the cursor `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Lists the undecided items of one source or of all, beyond the cursor `after`, at most `limit` (and `PAGE_ROWS_MAX`).
 pub fn undecided_held_items(
     view: &dyn View,
     list: HeldItemCategory,
@@ -311,12 +300,10 @@ pub fn undecided_held_items(
     if range.from >= range.to {
         return Ok(Vec::new());
     }
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     let entry = |(cursor, value): (Vec<u8>, Vec<u8>)| {
-        let (front, patient) = cursor.split_last_chunk().ok_or(ViewFault::Row { prefix: prefix_of(&cursor) })?;
-        let key =
-            HeldItemKey { patient: PatientId::from_bytes(*patient), item: RecordId::from_bytes(trailing_id(front)?) };
+        let (front, _) = cursor.split_last_chunk::<16>().ok_or(ViewFault::Row { prefix: prefix_of(&cursor) })?;
+        let key = HeldItemKey { patient: PatientId::from_key(&cursor)?, item: RecordId::from_key(front)? };
         Ok(UndecidedItem { key, import: decode(&cursor, &value)?, cursor })
     };
-    rows.into_iter().map(entry).collect()
+    range.page(view, Order::Ascending, limit)?.into_iter().map(entry).collect()
 }

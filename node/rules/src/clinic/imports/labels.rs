@@ -8,14 +8,12 @@
 use super::held::{HeldItemKey, HeldReason, held_item};
 use super::rows::{self, ImportSubject};
 use crate::base::id::{ImportId, PatientId, RecordId};
-use crate::base::view::{Changes, Order, View};
+use crate::base::view::{Changes, View};
 use crate::clinic::{erasure_rows, patients};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::limits::{check_not_nil, reject_if, require};
+use crate::model::limits::{check_not_nil, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{
-    Edit, KeyRange, ViewResult, decode, for_each_row, key, prefix, put, read_entries, row_keys, trailing_id,
-};
+use crate::model::row::{Edit, KeyRange, ViewResult, decode, for_each_row, prefix, put, row_keys, trailing_id};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
@@ -45,14 +43,12 @@ impl Rule for NoteLabel {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = rows::import(context.view, self.import)?.filter(|row| row.undone_at.is_none());
-        reject_if(row.ok_or(Rejection::ImportClosed)?.author.id != context.actor.id, Rejection::Denied)?;
+        rows::load_own_import(context, self.import)?;
         patients::check_patient_active(context.view, self.patient)?;
         let mut changes = Changes::new();
         if !valid_label_registrations(context.view, self.label)?.contains(&self.patient) {
-            let others = stored_label_links(context.view, self.label)?
-                .into_iter()
-                .filter(|(patient, _)| *patient != self.patient);
+            let notes = stored_label_links(context.view, self.label)?;
+            let others = notes.iter().filter(|(patient, _)| *patient != self.patient);
             require(others.count() < NOTES_MAX, Field::Patients)?;
             put(&mut changes, label_link_row_key(self.label, self.patient), &self.import);
         }
@@ -127,8 +123,7 @@ pub(super) fn valid_label_registrations(view: &dyn View, label: PatientId) -> Vi
 
 /// Lists all of a label's notes, each with the import that stored it.
 pub(super) fn stored_label_links(view: &dyn View, label: PatientId) -> ViewResult<Vec<(PatientId, ImportId)>> {
-    let range = KeyRange::with_prefix(key(prefix::IMPORT_LABEL, &[label.as_bytes()]));
-    read_entries(view, range, Order::Ascending, NOTES_MAX, |key| trailing_id(key).map(PatientId::from_bytes))
+    KeyRange::of_owner(prefix::IMPORT_LABEL, label).entries(view, NOTES_MAX)
 }
 
 row_keys! { pub(super) fn label_link_row_key(label: PatientId, patient: PatientId) = IMPORT_LABEL; }

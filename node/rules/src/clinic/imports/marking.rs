@@ -64,11 +64,8 @@ impl ImportedCommand<'_> {
         let is_retraction = self.action == ImportAction::Retract;
         let before = target.version_and_mark(context.view)?;
         if before.mark.is_superseded {
-            return if is_retraction {
-                Ok(Effects::unchanged(before.version))
-            } else {
-                Err(Rejection::Superseded.into())
-            };
+            reject_if(!is_retraction, Rejection::Superseded)?;
+            return Ok(Effects::unchanged(before.version));
         }
         let mut effects = self.rule.decide(context)?;
         // An import that continues another import's upload takes the file over.
@@ -164,15 +161,12 @@ impl ImportedCommand<'_> {
                 put_marker(&mut changes, consents::rows::import_undo_marker_key(id));
             }
             delete(&mut changes, rows::import_item_row_key(self.import, item.cursor()));
-            match (subject, item.before) {
-                (ImportSubject::Merge(_), _) => delete(&mut changes, rows::import_mark_row_key(subject)),
-                (_, Some(before)) => {
-                    put(&mut changes, rows::import_mark_row_key(subject), &ImportMark { version, detail, ..before })
-                }
-                (_, None) => {
-                    let mark = ImportMark { version, detail, is_superseded: true, ..before_undo.mark };
-                    put(&mut changes, rows::import_mark_row_key(subject), &mark);
-                }
+            let mark_key = rows::import_mark_row_key(subject);
+            if matches!(subject, ImportSubject::Merge(_)) {
+                delete(&mut changes, mark_key);
+            } else {
+                let mark = item.before.unwrap_or(ImportMark { is_superseded: true, ..before_undo.mark });
+                put(&mut changes, mark_key, &ImportMark { version, detail, ..mark });
             }
             overlay.write(changes);
         }
@@ -188,15 +182,13 @@ impl ImportTarget {
             return Ok(version_and_mark(view, self.subject)?);
         };
         let current = block_version_and_mark(view, block_command.block.id, block_command.resource)?;
-        match &current.mark.detail {
-            Some(UnversionedMarkDetail::Block(known))
-                if known.resource != block_command.resource && !current.mark.is_superseded =>
-            {
-                Err(Rejection::Exists { what: ObjectKind::Appointment }.into())
-            }
-            None if block_command.remove => Err(Rejection::Unknown { what: ObjectKind::Appointment }.into()),
-            _ => Ok(current),
+        if let Some(UnversionedMarkDetail::Block(known)) = &current.mark.detail {
+            let is_taken = known.resource != block_command.resource && !current.mark.is_superseded;
+            reject_if(is_taken, Rejection::Exists { what: ObjectKind::Appointment })?;
         }
+        let is_unknown = current.mark.detail.is_none() && block_command.remove;
+        reject_if(is_unknown, Rejection::Unknown { what: ObjectKind::Appointment })?;
+        Ok(current)
     }
 }
 

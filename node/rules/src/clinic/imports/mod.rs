@@ -26,7 +26,7 @@ pub(crate) use erasure::{erase_import_items, release_erased_label};
 pub(crate) use held::erase_held_items;
 pub(crate) use labels::copy_erased_label_links;
 pub(crate) use marking::{ImportTarget, ImportedCommand};
-pub(crate) use origins::load_own_import;
+pub(crate) use rows::load_own_import;
 
 pub use held::{HeldVerdict, HoldItem, SettleHeld};
 pub use labels::{LabelRegistrations, NoteLabel, is_erased_or_hidden, label_registrations};

@@ -7,7 +7,7 @@
 //! The cluster accepts an origin only for an item that the same caller has just imported.
 
 use super::labels::{label_link_row_key, stored_label_links};
-use super::rows::{self, ImportMark, ImportOrigin, ImportRow, ImportSubject};
+use super::rows::{self, ImportMark, ImportOrigin, ImportSubject, load_own_import};
 use super::source_state::is_source_name;
 use super::versions::version_and_mark;
 use crate::base::id::{ImportId, PatientId};
@@ -17,7 +17,7 @@ use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{check_not_nil, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, KeyRange, ViewResult, for_each_row, prefix, trailing_id};
-use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult, requires_right};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
@@ -60,8 +60,7 @@ impl Rule for NoteOrigin {
         if self.is_superseded || self.origin.is_withdrawn {
             if current.version == 0 && rows::import_mark(context.view, self.subject)?.is_none() {
                 let origin = Some(ImportOrigin { label: None, ..self.origin.clone() });
-                let is_superseded = self.is_superseded;
-                let mark = ImportMark { origin, is_superseded, ..ImportMark::NONE };
+                let mark = ImportMark { origin, is_superseded: self.is_superseded, ..ImportMark::NONE };
                 edit.put(rows::import_mark_row_key(self.subject), &mark);
             }
             return Ok(Effects::unaudited(edit.into_changes()));
@@ -116,12 +115,6 @@ impl Rule for NoteErasedLabel {
         }
         Ok(Effects::unaudited(edit.into_changes()))
     }
-}
-
-pub(crate) fn load_own_import(context: &RuleContext<'_>, import: ImportId) -> Result<ImportRow, RuleError> {
-    let row =
-        rows::import(context.view, import)?.filter(|row| row.undone_at.is_none()).ok_or(Rejection::ImportClosed)?;
-    if row.author.id == context.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
 }
 
 /// Returns the patient who had this label in another cluster, or else the label's own id.

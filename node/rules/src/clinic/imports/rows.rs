@@ -12,11 +12,12 @@
 
 use crate::base::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::clinic::agenda::BlockTime;
-use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, prefix_of, read, read_range, row_keys, trailing_id,
-};
+use crate::clinic::scan::row_readers;
+use crate::model::outcome::Rejection;
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, read_range, row_keys};
+use crate::model::rule::{RuleContext, RuleError};
 use crate::model::values::{Actor, Tag};
 use minicbor::{Decode, Encode};
 
@@ -236,8 +237,18 @@ row_keys! {
     pub(super) fn import_by_time_key(started_at: ClusterTime, id: ImportId) = IMPORT_BY_TIME;
 }
 
-pub fn import(view: &dyn View, id: ImportId) -> ViewResult<Option<ImportRow>> {
-    read(view, &import_row_key(id))
+row_readers! {
+    pub fn import(id: ImportId) -> Option<ImportRow> = import_row_key;
+    /// Returns an object's stored mark. [`version_and_mark`](crate::clinic::imports::version_and_mark) compares it with the object's current state.
+    pub fn import_mark(subject: ImportSubject) -> Option<ImportMark> = import_mark_row_key;
+    /// Returns an item, unless it has been undone.
+    pub fn import_item(import: ImportId, cursor: ItemCursor) -> Option<ImportItem> = import_item_row_key;
+}
+
+/// Loads an import that accepts writes, and rejects every actor but its author.
+pub(crate) fn load_own_import(context: &RuleContext<'_>, id: ImportId) -> Result<ImportRow, RuleError> {
+    let row = import(context.view, id)?.filter(|row| row.undone_at.is_none()).ok_or(Rejection::ImportClosed)?;
+    if row.author.id == context.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
 }
 
 /// Imports, the newest first, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -247,32 +258,15 @@ pub fn imports(
     limit: usize,
 ) -> ViewResult<Vec<(ImportId, ImportRow)>> {
     let cursor = after.map(|(started_at, id)| import_by_time_key(started_at, id));
-    let range = KeyRange::of_kind(prefix::IMPORT_BY_TIME).before_cursor(cursor);
-    let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter()
-        .map(|(mark, _)| {
-            let id = ImportId::from_bytes(trailing_id(mark)?);
-            Ok((id, import(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
-        })
-        .collect()
+    KeyRange::of_kind(prefix::IMPORT_BY_TIME).before_cursor(cursor).indexed_rows(view, Order::Descending, limit, import)
 }
 
 pub(crate) fn import_mark_row_key(subject: ImportSubject) -> Vec<u8> {
     key(prefix::IMPORT_MARK, &[&[subject.undo_stage()], &subject.id()])
 }
 
-/// Returns an object's stored mark. [`version_and_mark`](crate::clinic::imports::version_and_mark) compares it with the object's current state.
-pub fn import_mark(view: &dyn View, subject: ImportSubject) -> ViewResult<Option<ImportMark>> {
-    read(view, &import_mark_row_key(subject))
-}
-
 pub(super) fn import_item_row_key(import: ImportId, cursor: ItemCursor) -> Vec<u8> {
     key(prefix::IMPORT_ITEM, &[import.as_bytes(), &[cursor.undo_stage], &(!cursor.number).to_be_bytes()])
-}
-
-/// Returns an item, unless it has been undone.
-pub fn import_item(view: &dyn View, import: ImportId, cursor: ItemCursor) -> ViewResult<Option<ImportItem>> {
-    read(view, &import_item_row_key(import, cursor))
 }
 
 /// The items that are not undone, by stage and the newest first, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -283,6 +277,6 @@ pub fn import_items(
     limit: usize,
 ) -> ViewResult<Vec<ImportItem>> {
     let cursor = after.map(|after| import_item_row_key(import, after));
-    let range = KeyRange::with_prefix(key(prefix::IMPORT_ITEM, &[import.as_bytes()])).after_cursor(cursor);
+    let range = KeyRange::of_owner(prefix::IMPORT_ITEM, import).after_cursor(cursor);
     read_range(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX))
 }

@@ -9,10 +9,11 @@
 
 use crate::base::id::UnitId;
 use crate::base::view::{Changes, Order, View};
+use crate::clinic::scan::PageResult;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{KeyRange, ViewResult, decode, put, read, row_keys};
+use crate::model::row::{KeyRange, Prefix, ViewResult, prefix, put, read, read_entries, row_keys};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -124,10 +125,13 @@ pub fn source_state(view: &dyn View, name: &str) -> ViewResult<SourceState> {
 
 /// Returns the stored state of all sources, ordered by name.
 pub fn source_states(view: &dyn View) -> ViewResult<Vec<(String, SourceState)>> {
-    let range = KeyRange::with_prefix(source_state_row_key(""));
-    let rows = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
-    let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
-    rows.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
+    rows_by_source(view, prefix::IMPORT_MEMORY)
+}
+
+/// Returns the rows of a kind whose key is a source's name, ordered by name.
+pub(super) fn rows_by_source<T: for<'b> Decode<'b, ()>>(view: &dyn View, kind: Prefix) -> PageResult<String, T> {
+    let name = |key: &[u8]| Ok(String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned());
+    read_entries(view, KeyRange::of_kind(kind), Order::Ascending, SOURCES_MAX, name)
 }
 
 /// Whether `name` consists of up to 32 letters, digits, hyphens and dots. It may be empty.

@@ -1,12 +1,12 @@
 //! Named import sources, and when each source's next export is expected.
 
 use super::rows::ImportRow;
-use super::source_state::{SOURCES_MAX, source_state_row_key};
+use super::source_state::{SOURCES_MAX, rows_by_source, source_state_row_key};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Order, View};
+use crate::base::view::{Changes, View};
 use crate::model::limits::require;
 use crate::model::outcome::Field;
-use crate::model::row::{KeyRange, ViewResult, decode, delete, put, read, row_keys};
+use crate::model::row::{ViewResult, delete, prefix, put, read, row_keys};
 use crate::model::rule::{RuleContext, RuleError};
 use minicbor::{Decode, Encode};
 
@@ -56,9 +56,8 @@ impl StoredSource {
     }
 
     fn as_regular_source(&self) -> Option<RegularSource> {
-        self.every_ms
-            .filter(|every_ms| *every_ms > 0)
-            .map(|every_ms| RegularSource { every_ms, last_export_at: self.last_export_at() })
+        let every_ms = self.every_ms.filter(|every_ms| *every_ms > 0)?;
+        Some(RegularSource { every_ms, last_export_at: self.last_export_at() })
     }
 
     fn count_daily_update(&mut self, at: ClusterTime) {
@@ -77,10 +76,8 @@ impl StoredSource {
 
 /// The sources that are expected again, by name.
 pub fn regular_sources(view: &dyn View) -> ViewResult<Vec<(String, RegularSource)>> {
-    Ok(stored_sources(view)?
-        .into_iter()
-        .filter_map(|(name, source)| Some((name, source.as_regular_source()?)))
-        .collect())
+    let known = rows_by_source::<StoredSource>(view, prefix::IMPORT_SOURCE)?;
+    Ok(known.into_iter().filter_map(|(name, source)| Some((name, source.as_regular_source()?))).collect())
 }
 
 /// Updates the row of an import's source. An `every_ms` of `None` leaves the expected interval unchanged.
@@ -115,14 +112,12 @@ pub(super) fn update_source(
 
 /// Evicts the oldest irregular source if the table is full. Returns whether a new source fits.
 fn make_room_for_source(view: &dyn View, changes: &mut Changes) -> ViewResult<bool> {
-    let known = stored_sources(view)?;
+    let known = rows_by_source::<StoredSource>(view, prefix::IMPORT_SOURCE)?;
     if known.len() < SOURCES_MAX {
         return Ok(true);
     }
-    let oldest = known
-        .iter()
-        .filter(|(_, source)| source.as_regular_source().is_none())
-        .min_by_key(|(_, source)| source.last_export_at());
+    let irregular = known.iter().filter(|(_, source)| source.as_regular_source().is_none());
+    let oldest = irregular.min_by_key(|(_, source)| source.last_export_at());
     if let Some((name, _)) = oldest {
         delete(changes, source_row_key(name));
         if view.get(&source_state_row_key(name))?.is_some() {
@@ -133,10 +128,3 @@ fn make_room_for_source(view: &dyn View, changes: &mut Changes) -> ViewResult<bo
 }
 
 row_keys! { fn source_row_key(name: &str) = IMPORT_SOURCE; }
-
-fn stored_sources(view: &dyn View) -> ViewResult<Vec<(String, StoredSource)>> {
-    let range = KeyRange::with_prefix(source_row_key(""));
-    let rows = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
-    let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
-    rows.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
-}

@@ -20,10 +20,10 @@ use crate::clinic::agenda::{BlockTime, BookingToRestore, RESTORE_BOOKINGS_MAX, R
 use crate::clinic::patients::MergePatients;
 use crate::clinic::{agenda, consents, images, patients, records};
 use crate::model::audit_entry::{Action, Module};
-use crate::model::limits::NO_TOKEN;
 use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
 use crate::model::rule::RuleError;
 use crate::model::values::Tag;
+use UndoAction::Leave;
 
 /// The longest chain of patients who each wait for the next one's CPF to be freed. Each link is one level of recursion.
 const CPF_CHAIN_MAX: u32 = 16;
@@ -33,37 +33,28 @@ const CPF_CHAIN_MAX: u32 = 16;
 pub enum UndoAction {
     /// The file never arrived, or the patient was erased, so there is nothing to undo.
     Nothing,
+    /// Leaves the item in place.
     Leave(UndoSkipReason),
+    /// Closes the upload of a file that is not committed yet.
     AbandonUpload(UploadId),
+    /// Withdraws a new image or document.
     WithdrawFile(ImageId),
     /// Restores the item's booking, and in the same log entry the bookings that must leave its old slot.
-    ReturnBookings {
-        unit: UnitId,
-        items: Vec<BookingToRestore>,
-    },
+    ReturnBookings { unit: UnitId, items: Vec<BookingToRestore> },
     /// Removes a new block, or restores a changed block.
     Block(BlockTime),
-    WithdrawRecord {
-        id: RecordId,
-        seen: u32,
-    },
-    RestoreRecord {
-        id: RecordId,
-        patient: PatientId,
-        seen: u32,
-        to: u32,
-    },
-    RevokeConsent {
-        id: ConsentId,
-        seen: u32,
-    },
+    /// Withdraws a new record.
+    WithdrawRecord { id: RecordId, seen: u32 },
+    /// Restores a changed record to version `to`.
+    RestoreRecord { id: RecordId, patient: PatientId, seen: u32, to: u32 },
+    /// Revokes a new consent.
+    RevokeConsent { id: ConsentId, seen: u32 },
+    /// Separates the registrations that the import merged.
     Separate(MergePatients),
+    /// Withdraws a new registration.
     WithdrawPatient(PatientId),
-    RestorePatient {
-        id: PatientId,
-        seen: u32,
-        to: u32,
-    },
+    /// Restores changed demographics to version `to`.
+    RestorePatient { id: PatientId, seen: u32, to: u32 },
 }
 
 /// The reason why the undo leaves an item in place.
@@ -112,10 +103,8 @@ impl UndoPlanner<'_> {
             (ImportSubject::File(_), _) if current.mark.import != Some(self.import) => Ok(UndoAction::Nothing),
             (ImportSubject::File(id), _) if current.version == 0 => self.plan_open_upload(id),
             // A consent changes only by its revocation.
-            (ImportSubject::Consent(_), _) if !is_open || to.is_some() => {
-                Ok(UndoAction::Leave(UndoSkipReason::Revoked))
-            }
-            _ if !is_open => Ok(UndoAction::Leave(UndoSkipReason::Changed)),
+            (ImportSubject::Consent(_), _) if !is_open || to.is_some() => Ok(Leave(UndoSkipReason::Revoked)),
+            _ if !is_open => Ok(Leave(UndoSkipReason::Changed)),
             (ImportSubject::File(id), _) => self.plan_file_withdrawal(id),
             (ImportSubject::Booking(id), _) => self.plan_booking_restore(id),
             (ImportSubject::Block(_), Some(UnversionedMarkDetail::Block(written))) => {
@@ -124,23 +113,19 @@ impl UndoPlanner<'_> {
             (ImportSubject::Record(id), _) => self.plan_record_undo(id, seen, to),
             (ImportSubject::Consent(id), _) => {
                 let unit = consents::rows::consent(self.view, id)?.map(|row| row.unit);
-                Ok(self.action_if_allowed(
-                    Module::Consents,
-                    Action::Revoke,
-                    unit,
-                    UndoAction::RevokeConsent { id, seen },
-                ))
+                self.if_allowed(Module::Consents, Action::Revoke, unit, UndoAction::RevokeConsent { id, seen })
             }
             (ImportSubject::Merge(duplicate), Some(UnversionedMarkDetail::Main(main))) => {
                 self.plan_separation(duplicate, main)
             }
             (ImportSubject::Patient(id), _) => match to {
+                Some(to) if self.is_former_cpf_taken(item, id, to, depth)? => Ok(Leave(UndoSkipReason::Taken)),
                 Some(to) => {
-                    self.plan_patient_change_undo(item, UndoAction::RestorePatient { id, seen, to }, id, to, depth)
+                    self.if_allowed(Module::Patients, Action::Amend, None, UndoAction::RestorePatient { id, seen, to })
                 }
                 None => self.plan_new_patient_undo(id),
             },
-            (ImportSubject::Block(_) | ImportSubject::Merge(_), _) => Ok(UndoAction::Leave(UndoSkipReason::Changed)),
+            (ImportSubject::Block(_) | ImportSubject::Merge(_), _) => Ok(Leave(UndoSkipReason::Changed)),
         }
     }
 
@@ -162,14 +147,8 @@ impl UndoPlanner<'_> {
         patient.map_or(Ok(true), |patient| is_erased_or_hidden(view, patient))
     }
 
-    fn action_if_allowed(
-        &self,
-        module: Module,
-        action: Action,
-        unit: Option<UnitId>,
-        undo_action: UndoAction,
-    ) -> UndoAction {
-        if (self.has_right)(module, action, unit) { undo_action } else { UndoAction::Leave(UndoSkipReason::Denied) }
+    fn if_allowed(&self, module: Module, action: Action, unit: Option<UnitId>, plan: UndoAction) -> PlanResult {
+        Ok(if (self.has_right)(module, action, unit) { plan } else { Leave(UndoSkipReason::Denied) })
     }
 
     fn undoable_item(&self, subject: ImportSubject) -> ViewResult<Option<ImportItem>> {
@@ -180,22 +159,12 @@ impl UndoPlanner<'_> {
     fn plan_open_upload(&self, id: ImageId) -> PlanResult {
         let Some(upload) = images::rows::upload_of_image(self.view, id)? else { return Ok(UndoAction::Nothing) };
         let Some(row) = images::rows::upload(self.view, upload)? else { return Ok(UndoAction::Nothing) };
-        Ok(self.action_if_allowed(
-            row.category().module(),
-            Action::Discard,
-            Some(row.unit),
-            UndoAction::AbandonUpload(upload),
-        ))
+        self.if_allowed(row.category().module(), Action::Discard, Some(row.unit), UndoAction::AbandonUpload(upload))
     }
 
     fn plan_file_withdrawal(&self, id: ImageId) -> PlanResult {
         let Some(row) = images::rows::image(self.view, id)? else { return Ok(UndoAction::Nothing) };
-        Ok(self.action_if_allowed(
-            row.category().module(),
-            Action::Withdraw,
-            Some(row.unit),
-            UndoAction::WithdrawFile(id),
-        ))
+        self.if_allowed(row.category().module(), Action::Withdraw, Some(row.unit), UndoAction::WithdrawFile(id))
     }
 
     /// Collects the bookings that hold this booking's old slot, then those that hold their old slots, and so on. All must be
@@ -205,7 +174,7 @@ impl UndoPlanner<'_> {
         let mut items = Vec::new();
         let mut unit = None;
         while let Some(id) = wanted.get(items.len()).copied() {
-            let leave = |why| Ok(UndoAction::Leave(if id == first { why } else { UndoSkipReason::Taken }));
+            let leave = |why| Ok(Leave(if id == first { why } else { UndoSkipReason::Taken }));
             let row = agenda::rows::appointment(self.view, id)?;
             let Some((item, row)) = self.undoable_item(ImportSubject::Booking(id))?.zip(row) else {
                 return leave(UndoSkipReason::Changed);
@@ -244,34 +213,32 @@ impl UndoPlanner<'_> {
             Some(UnversionedMarkDetail::Block(before)) => BlockTime { keep_bookings: Some(true), ..before },
             _ => BlockTime { remove: true, ..written },
         };
-        Ok(self.action_if_allowed(Module::Agenda, Action::Block, command.unit(self.view)?, UndoAction::Block(command)))
+        self.if_allowed(Module::Agenda, Action::Block, command.unit(self.view)?, UndoAction::Block(command))
     }
 
     fn plan_record_undo(&self, id: RecordId, seen: u32, to: Option<u32>) -> PlanResult {
-        let Some(row) = records::rows::record(self.view, id)? else {
-            return Ok(UndoAction::Leave(UndoSkipReason::Changed));
-        };
+        let Some(row) = records::rows::record(self.view, id)? else { return Ok(Leave(UndoSkipReason::Changed)) };
         let (action, undo_action) = match to {
             None => (Action::Withdraw, UndoAction::WithdrawRecord { id, seen }),
             Some(_) if patients::rows::is_withdrawn(self.view, row.patient)? => {
-                return Ok(UndoAction::Leave(UndoSkipReason::Changed));
+                return Ok(Leave(UndoSkipReason::Changed));
             }
             Some(to) => (Action::Amend, UndoAction::RestoreRecord { id, patient: row.patient, seen, to }),
         };
-        Ok(self.action_if_allowed(Module::Records, action, Some(row.unit), undo_action))
+        self.if_allowed(Module::Records, action, Some(row.unit), undo_action)
     }
 
     fn plan_separation(&self, duplicate: PatientId, main: PatientId) -> PlanResult {
         for id in [duplicate, main] {
             if !(self.has_right)(Module::Patients, Action::Separate, self.unit_of_patient(id)?) {
-                return Ok(UndoAction::Leave(UndoSkipReason::Denied));
+                return Ok(Leave(UndoSkipReason::Denied));
             }
         }
         let mut staying = patients::rows::merged_registrations(self.view, main)?;
         staying.retain(|id| *id != duplicate);
         match patients::check_separable(self.view, duplicate, &staying) {
             Ok(()) => Ok(UndoAction::Separate(MergePatients { duplicate, main, undo: true })),
-            Err(RuleError::Rejected(_)) => Ok(UndoAction::Leave(UndoSkipReason::Taken)),
+            Err(RuleError::Rejected(_)) => Ok(Leave(UndoSkipReason::Taken)),
             Err(RuleError::Fault(fault)) => Err(fault),
         }
     }
@@ -284,48 +251,35 @@ impl UndoPlanner<'_> {
             }
         }
         if !is_alone || !all_patient_objects_match(self.view, id, &|subject| self.is_gone_after_undo(subject))? {
-            return Ok(UndoAction::Leave(UndoSkipReason::Changed));
+            return Ok(Leave(UndoSkipReason::Changed));
         }
-        Ok(self.action_if_allowed(
-            Module::Patients,
-            Action::Withdraw,
-            self.unit_of_patient(id)?,
-            UndoAction::WithdrawPatient(id),
-        ))
+        self.if_allowed(Module::Patients, Action::Withdraw, self.unit_of_patient(id)?, UndoAction::WithdrawPatient(id))
     }
 
     /// Whether the object will be permanently out of use after this undo.
     fn is_gone_after_undo(&self, subject: ImportSubject) -> ViewResult<bool> {
         let current = version_and_mark(self.view, subject)?;
         if let (ImportSubject::File(id), 0) = (subject, current.version) {
-            return Ok(
-                current.mark.import == Some(self.import) && !matches!(self.plan_open_upload(id)?, UndoAction::Leave(_))
-            );
+            let is_ours = current.mark.import == Some(self.import);
+            return Ok(is_ours && !matches!(self.plan_open_upload(id)?, Leave(_)));
         }
         match current.undoable_item(self.view, self.import, subject)? {
             _ if current.is_retired_by_import() => Ok(true),
-            Some(item) if item.before.is_none() => Ok(!matches!(self.plan(&item)?, UndoAction::Leave(_))),
+            Some(item) if item.before.is_none() => Ok(!matches!(self.plan(&item)?, Leave(_))),
             _ => Ok(false),
         }
     }
 
-    fn plan_patient_change_undo(
-        &self,
-        item: &ImportItem,
-        undo_action: UndoAction,
-        id: PatientId,
-        to: u32,
-        depth: u32,
-    ) -> PlanResult {
-        if let Some(cpf) = self.cpf_token_at_version(id, to)? {
-            let registrations = patients::rows::merged_registrations(self.view, id)?;
-            for (holder, token) in patients::rows::patients_by_token(self.view, &cpf, None, PAGE_ROWS_MAX)? {
-                if token.unique && !registrations.contains(&holder) && !self.undo_frees_cpf(holder, cpf, item, depth)? {
-                    return Ok(UndoAction::Leave(UndoSkipReason::Taken));
-                }
+    /// Whether another person holds the CPF of the patient's version `to`, and still does when the undo reaches `item`.
+    fn is_former_cpf_taken(&self, item: &ImportItem, id: PatientId, to: u32, depth: u32) -> ViewResult<bool> {
+        let Some(cpf) = patients::rows::cpf_token_at(self.view, id, to)? else { return Ok(false) };
+        let registrations = patients::rows::merged_registrations(self.view, id)?;
+        for (holder, token) in patients::rows::patients_by_token(self.view, &cpf, None, PAGE_ROWS_MAX)? {
+            if token.unique && !registrations.contains(&holder) && !self.undo_frees_cpf(holder, cpf, item, depth)? {
+                return Ok(true);
             }
         }
-        Ok(self.action_if_allowed(Module::Patients, Action::Amend, None, undo_action))
+        Ok(false)
     }
 
     /// Whether this undo frees `holder`'s CPF before it reaches the item `waiting`.
@@ -334,15 +288,9 @@ impl UndoPlanner<'_> {
         let Some((item, depth)) = item.zip(depth.checked_sub(1)) else { return Ok(false) };
         Ok(match self.plan_item_undo(&item, depth)? {
             UndoAction::WithdrawPatient(_) => true,
-            UndoAction::RestorePatient { to, .. } => self.cpf_token_at_version(holder, to)? != Some(cpf),
+            UndoAction::RestorePatient { to, .. } => patients::rows::cpf_token_at(self.view, holder, to)? != Some(cpf),
             _ => false,
         })
-    }
-
-    fn cpf_token_at_version(&self, id: PatientId, version: u32) -> ViewResult<Option<Tag>> {
-        let first =
-            patients::rows::patient_version(self.view, id, version)?.and_then(|row| row.tokens.first().copied());
-        Ok(first.filter(|token| *token != NO_TOKEN))
     }
 
     fn unit_of_patient(&self, id: PatientId) -> ViewResult<Option<UnitId>> {

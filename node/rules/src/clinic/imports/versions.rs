@@ -100,10 +100,8 @@ pub fn block_version_and_mark(view: &dyn View, id: AppointmentId, resource: Reso
     }
     let Some(block) = agenda::block(view, resource, id)? else { return Ok(marked) };
     let block_command = BlockTime { resource, block, remove: false, keep_bookings: None };
-    Ok(VersionAndMark {
-        version: 1,
-        mark: ImportMark { detail: Some(UnversionedMarkDetail::Block(block_command)), ..ImportMark::NONE },
-    })
+    let mark = ImportMark { detail: Some(UnversionedMarkDetail::Block(block_command)), ..ImportMark::NONE };
+    Ok(VersionAndMark { version: 1, mark })
 }
 
 /// Returns the subject that an import writes to: `subject` itself, or its first successor that is not superseded.
@@ -135,10 +133,8 @@ pub(super) fn successor_subject(subject: ImportSubject) -> ImportSubject {
 }
 
 fn file_version_and_mark(view: &dyn View, id: ImageId, mark: ImportMark) -> ViewResult<VersionAndMark> {
-    let upload = match images::rows::upload_of_image(view, id)? {
-        Some(upload) => images::rows::upload(view, upload)?,
-        None => None,
-    };
+    let upload = images::rows::upload_of_image(view, id)?;
+    let upload = upload.map_or(Ok(None), |upload| images::rows::upload(view, upload))?;
     // The import's upload was abandoned, and somebody else sent a file under the same id.
     let is_foreign_upload = matches!((&mark.detail, upload), (Some(UnversionedMarkDetail::Intent(at)), Some(upload)) if upload.opened_at > *at);
     let version = images::rows::image(view, id)?.map_or(0, |row| 1 + u32::from(row.withdrawal.is_some()));
@@ -146,11 +142,9 @@ fn file_version_and_mark(view: &dyn View, id: ImageId, mark: ImportMark) -> View
 }
 
 fn block_matches_mark(view: &dyn View, written: &BlockTime) -> ViewResult<bool> {
-    Ok(match agenda::block(view, written.resource, written.block.id)? {
-        Some(block) => !written.remove && block == written.block,
-        None => {
-            let at = audit::rows::audit_head(view)?.last_time.unwrap_or_default();
-            written.remove || written.block.is_outdated(time_of_day(view, at)?)
-        }
-    })
+    if let Some(block) = agenda::block(view, written.resource, written.block.id)? {
+        return Ok(!written.remove && block == written.block);
+    }
+    let at = audit::rows::audit_head(view)?.last_time.unwrap_or_default();
+    Ok(written.remove || written.block.is_outdated(time_of_day(view, at)?))
 }

@@ -5,6 +5,8 @@ use crate::base::id::{PatientId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View};
 use crate::clinic::directory;
+use crate::clinic::effects::unchanged_or_exists;
+use crate::clinic::scan::paged;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_FIRST, level};
 use crate::model::limits::{NO_TOKEN, check_content_sizes, check_not_nil, reject_if, require};
@@ -65,10 +67,9 @@ impl RegisterPatient {
             check_not_withdrawn(&row)?;
             let first = rows::patient_version(context.view, id, 1)?;
             let is_same = row.unit == unit && first.is_some_and(|first| first.tokens == tokens);
-            let exists = Rejection::Exists { what: ObjectKind::Patient };
-            return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
+            return unchanged_or_exists(is_same, row.version, ObjectKind::Patient);
         }
-        reject_if(directory::rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
+        directory::check_unit_exists(context.view, unit)?;
         keys::check_key_epoch(context.view, &self.key)?;
         check_cpf_unique(context.view, id, tokens)?;
         let row = PatientRow { unit, version: 1, registered_at: context.now, withdrawn_at: None, erased_at: None };
@@ -141,11 +142,8 @@ pub(crate) fn check_patient_active(view: &dyn View, id: PatientId) -> Result<Pat
 }
 
 fn check_not_withdrawn(row: &PatientRow) -> Result<(), Rejection> {
-    match (row.erased_at, row.withdrawn_at) {
-        (Some(_), _) => Err(Rejection::PatientErased),
-        (None, Some(_)) => Err(Rejection::PatientWithdrawn),
-        (None, None) => Ok(()),
-    }
+    reject_if(row.erased_at.is_some(), Rejection::PatientErased)?;
+    reject_if(row.withdrawn_at.is_some(), Rejection::PatientWithdrawn)
 }
 
 /// Returns the changes that take a registration out of use. Its search tokens are deleted, which frees its CPF.
@@ -167,13 +165,8 @@ fn right_on_patient(action: Action, id: PatientId) -> Right {
 }
 
 fn version_row(context: &RuleContext<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionRow {
-    PatientVersionRow {
-        at: context.now,
-        by: context.actor.id,
-        tokens: tokens.to_vec(),
-        content: content.clone(),
-        reason: None,
-    }
+    let content = content.clone();
+    PatientVersionRow { at: context.now, by: context.actor.id, tokens: tokens.to_vec(), content, reason: None }
 }
 
 /// Rejects the tokens if the first one, the CPF's, belongs to another person.
@@ -182,19 +175,12 @@ fn check_cpf_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Resu
     // From level 5 on, each of a person's merged registrations may hold the same CPF.
     let registrations =
         if level(view)? >= LEVEL_5 { rows::merged_registrations(view, patient)? } else { vec![patient] };
-    let mut after = None;
-    loop {
-        let rows = rows::patients_by_token(view, token, after, SCAN_ROWS)?;
-        for (holder, row) in &rows {
-            if row.unique && !registrations.contains(holder) {
-                return Err(Rejection::Duplicate { patient: *holder, token: *token }.into());
-            }
-        }
-        match rows.last() {
-            Some((last, _)) if rows.len() == SCAN_ROWS => after = Some(*last),
-            _ => return Ok(()),
-        }
+    for entry in paged(SCAN_ROWS, |after, limit| rows::patients_by_token(view, token, after, limit), |(id, _)| *id) {
+        let (holder, row) = entry?;
+        let is_other_person = row.unique && !registrations.contains(&holder);
+        reject_if(is_other_person, Rejection::Duplicate { patient: holder, token: *token })?;
     }
+    Ok(())
 }
 
 fn replace_search_tokens(changes: &mut Changes, patient: PatientId, before: &[Tag], after: &[Tag]) {
@@ -202,10 +188,7 @@ fn replace_search_tokens(changes: &mut Changes, patient: PatientId, before: &[Ta
         delete(changes, rows::patient_token_row_key(token, patient));
     }
     // Iterate backwards, so that the first token stays marked as unique even if it appears again later.
-    for (position, token) in after.iter().enumerate().rev() {
-        if *token != NO_TOKEN {
-            let row = PatientTokenRow { unique: position == 0 };
-            put(changes, rows::patient_token_row_key(token, patient), &row);
-        }
+    for (position, token) in after.iter().enumerate().rev().filter(|(_, token)| **token != NO_TOKEN) {
+        put(changes, rows::patient_token_row_key(token, patient), &PatientTokenRow { unique: position == 0 });
     }
 }

@@ -5,11 +5,12 @@
 use super::commands::check_patient_active;
 use crate::base::id::PatientId;
 use crate::base::view::{Changes, View};
+use crate::clinic::effects::affected_in_unit;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{ViewResult, put, read, row_keys};
-use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
 /// A registration can be told apart from at most this many others. If it resembles more, it needs a birth date.
@@ -51,12 +52,7 @@ impl Rule for TellApart {
             others.extend((!self.undo).then_some(other));
             require(others.len() <= OTHERS_MAX, Field::Content)?;
             put(&mut changes, distinct_registrations_row_key(id), &others);
-            affected.push(AffectedObject {
-                object: Object::Patient(other),
-                patient: Some(id),
-                unit: Some(unit),
-                version: None,
-            });
+            affected.push(affected_in_unit(Object::Patient(other), Some(id), unit));
         }
         Ok(Effects { affected, ..Effects::changed(0, changes) })
     }

@@ -8,11 +8,12 @@ use super::commands::check_patient_active;
 use super::rows;
 use crate::base::id::PatientId;
 use crate::base::view::{Changes, View};
+use crate::clinic::effects::affected_in_unit;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::limits::{NO_TOKEN, reject_if, require};
+use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{ViewResult, put};
-use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Tag;
 use minicbor::{Decode, Encode};
 
@@ -36,11 +37,8 @@ pub struct MergePatients {
 impl Rule for MergePatients {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let unit = |id| Ok(rows::patient(view, id)?.map(|row| row.unit));
-        let right = Right::new(
-            Module::Patients,
-            if self.undo { Action::Separate } else { Action::Merge },
-            Object::Patient(self.duplicate),
-        );
+        let action = if self.undo { Action::Separate } else { Action::Merge };
+        let right = Right::new(Module::Patients, action, Object::Patient(self.duplicate));
         Ok(Right { unit: unit(self.duplicate)?, second_unit: unit(self.main)?, patient: Some(self.duplicate), ..right })
     }
 
@@ -54,12 +52,7 @@ impl Rule for MergePatients {
         let mut affected = Vec::new();
         for (id, other) in [(self.duplicate, self.main), (self.main, self.duplicate)] {
             let row = check_patient_active(context.view, id)?;
-            affected.push(AffectedObject {
-                object: Object::Patient(other),
-                patient: Some(id),
-                unit: Some(row.unit),
-                version: None,
-            });
+            affected.push(affected_in_unit(Object::Patient(other), Some(id), row.unit));
         }
         if group.contains(&self.duplicate) != self.undo {
             return Ok(Effects::unchanged(0));
@@ -100,7 +93,5 @@ pub(crate) fn check_separable(view: &dyn View, leaving: PatientId, staying: &[Pa
 }
 
 fn cpf_token(view: &dyn View, id: PatientId) -> ViewResult<Option<Tag>> {
-    let version = rows::patient(view, id)?.map_or(0, |row| row.version);
-    let first = rows::patient_version(view, id, version)?.and_then(|row| row.tokens.first().copied());
-    Ok(first.filter(|token| *token != NO_TOKEN))
+    rows::cpf_token_at(view, id, rows::patient(view, id)?.map_or(0, |row| row.version))
 }

@@ -9,10 +9,10 @@
 
 use crate::base::id::{ActorId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View};
-use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, page_by_id, prefix, read, read_entries, row_keys, trailing_id,
-};
+use crate::base::view::View;
+use crate::clinic::scan::{PageResult, row_readers};
+use crate::model::limits::NO_TOKEN;
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, page_by_id, prefix, read, row_keys};
 use crate::model::values::{Sealed, Tag};
 use minicbor::{Decode, Encode};
 
@@ -68,8 +68,10 @@ row_keys! {
     pub(crate) fn merged_registrations_row_key(id: PatientId) = SAME_PERSON;
 }
 
-pub fn patient(view: &dyn View, id: PatientId) -> ViewResult<Option<PatientRow>> {
-    read(view, &patient_row_key(id))
+row_readers! {
+    pub fn patient(id: PatientId) -> Option<PatientRow> = patient_row_key;
+    /// Returns one version of a patient's demographics. Versions count from 1.
+    pub fn patient_version(id: PatientId, version: u32) -> Option<PatientVersionRow> = patient_version_key;
 }
 
 /// Whether an erasure, or the undo of an import, took this registration out of use.
@@ -82,28 +84,21 @@ pub fn is_erased(view: &dyn View, id: PatientId) -> ViewResult<bool> {
     Ok(patient(view, id)?.is_some_and(|row| row.erased_at.is_some()))
 }
 
-/// Returns one version of a patient's demographics. Versions count from 1.
-pub fn patient_version(view: &dyn View, id: PatientId, version: u32) -> ViewResult<Option<PatientVersionRow>> {
-    read(view, &patient_version_key(id, version))
+/// Returns the token of the CPF that a version has, if any.
+pub(crate) fn cpf_token_at(view: &dyn View, id: PatientId, version: u32) -> ViewResult<Option<Tag>> {
+    let first = patient_version(view, id, version)?.and_then(|row| row.tokens.first().copied());
+    Ok(first.filter(|token| *token != NO_TOKEN))
 }
 
 /// Patients who are not withdrawn, in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn patients(
-    view: &dyn View,
-    mut after: Option<PatientId>,
-    limit: usize,
-) -> ViewResult<Vec<(PatientId, PatientRow)>> {
+pub fn patients(view: &dyn View, mut after: Option<PatientId>, limit: usize) -> PageResult<PatientId, PatientRow> {
     let limit = limit.min(PAGE_ROWS_MAX);
     let mut page = Vec::new();
     while page.len() < limit {
-        let rows = page_by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
-        for (id, key, value) in &rows {
-            let id = PatientId::from_bytes(*id);
-            let row = decode::<PatientRow>(key, value)?;
-            page.extend(row.withdrawn_at.is_none().then_some((id, row)));
-            after = Some(id);
-        }
-        if rows.len() < limit {
+        let rows = KeyRange::of_kind(prefix::PATIENT).after_id(after).entries::<PatientId, PatientRow>(view, limit)?;
+        after = rows.get(limit - 1).map(|(id, _)| *id);
+        page.extend(rows.into_iter().filter(|(_, row)| row.withdrawn_at.is_none()));
+        if after.is_none() {
             break;
         }
     }
@@ -124,11 +119,7 @@ pub fn patients_by_token(
     after: Option<PatientId>,
     limit: usize,
 ) -> ViewResult<Vec<(PatientId, PatientTokenRow)>> {
-    let cursor = after.map(|after| patient_token_row_key(token, after));
-    let range = KeyRange::with_prefix(key(prefix::PATIENT_TOKEN, &[&token.to_bytes()])).after_cursor(cursor);
-    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), |key| {
-        trailing_id(key).map(PatientId::from_bytes)
-    })
+    KeyRange::of_owner(prefix::PATIENT_TOKEN, token).after_id(after).entries(view, limit)
 }
 
 /// All registrations that were merged with this one, itself included, the main one first.

@@ -7,7 +7,7 @@ use super::approval::{PartyBarredFromApproving, check_different_person};
 use super::duties::{Duties, DutiesProposal};
 use super::is_staff;
 use super::manage::{check_oversees, check_units_exist, has_other_manager, is_only_manager, load_active_person};
-use super::rows::{self, Credentials, PersonRow, expiring_invitation};
+use super::rows::{self, Credentials, PersonRow};
 use super::takeover::{check_manager_agrees, needs_manager_approval};
 use crate::base::id::{ActorId, PractitionerId};
 use crate::base::view::View;
@@ -62,9 +62,7 @@ impl Rule for AmendPerson {
         let before = load_active_person(context.view, self.id)?;
         check_oversees(context, &before.units)?;
         let mut row = before.clone();
-        if let Some(profile) = &self.profile {
-            row.profile = profile.clone();
-        }
+        row.profile = self.profile.clone().unwrap_or(row.profile);
         match self.column {
             Some(AgendaColumn::Practitioner(id)) => {
                 directory::rows::practitioner(context.view, id)?
@@ -156,21 +154,13 @@ fn needs_no_second_person(context: &RuleContext<'_>, row: &PersonRow, duties: &D
     Ok(is_first || (stays_staff && context.actor.role == Role::Manager))
 }
 
-fn apply_new_duties(
-    context: &RuleContext<'_>,
-    mut row: PersonRow,
-    DutiesProposal { duties, by, invitation }: DutiesProposal,
-) -> RuleResult {
+fn apply_new_duties(context: &RuleContext<'_>, mut row: PersonRow, proposal: DutiesProposal) -> RuleResult {
+    let DutiesProposal { duties, by, invitation } = proposal;
     if is_staff(row.role) && !is_staff(duties.role) {
         // The new role needs a second factor, so sessions that began with only a password end.
         row.access.sessions.retain(|session| session.has_second_factor);
         if !row.access.has_authenticator() {
-            row.access = Credentials {
-                invitation: Some(expiring_invitation(invitation, context.now)),
-                invited_by: (crate::model::level::level(context.view)? >= crate::model::level::LEVEL_7)
-                    .then_some(by.id),
-                ..Credentials::default()
-            };
+            row.access = Credentials::invited(context, invitation, by.id)?;
         }
     }
     let announcement = if by.id == row.id || context.actor.id == row.id {

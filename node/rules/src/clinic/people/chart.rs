@@ -50,10 +50,8 @@ pub fn has_emergency_access(view: &dyn View, reader: &Actor, patient: PatientId,
     let registrations = patients::merged_registrations(view, patient)?;
     // An access that is dated far ahead, because the clocks were ahead at the time, counts as ended.
     let is_current = |row: &&EmergencyAccessRow| now == at || row.at <= add_ms(now, EMERGENCY_MS);
-    Ok(rows::emergency_accesses(view, add_ms(now, -EMERGENCY_MS))?
-        .iter()
-        .filter(is_current)
-        .any(|row| row.actor.id == reader.id && registrations.contains(&row.patient)))
+    let accesses = rows::emergency_accesses(view, add_ms(now, -EMERGENCY_MS))?;
+    Ok(accesses.iter().filter(is_current).any(|row| row.actor.id == reader.id && registrations.contains(&row.patient)))
 }
 
 fn has_booking_in_window(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> ViewResult<bool> {
@@ -127,17 +125,11 @@ impl Rule for BreakGlass {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let Self(patient, reason) = self;
+        let Self(patient, reason) = self.clone();
         context.actor.via_program.ok_or(Rejection::Denied)?;
-        patients::patient(context.view, *patient)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
+        patients::patient(context.view, patient)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
         let at = unique_emergency_start(context)?;
-        let row = EmergencyAccessRow {
-            at,
-            actor: context.actor,
-            patient: *patient,
-            reason: reason.clone(),
-            reviewed_by: None,
-        };
+        let row = EmergencyAccessRow { at, actor: context.actor, patient, reason, reviewed_by: None };
         Ok(Effects::row(1, rows::emergency_access_row_key(at, context.actor.id), &row))
     }
 }
@@ -165,11 +157,10 @@ impl Rule for ReviewEmergency {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let key = rows::emergency_access_row_key(self.0, self.1);
         let row: EmergencyAccessRow = read(context.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
-        check_oversees(context, row.actor.unit.as_slice())?;
+        let units = row.actor.unit.as_slice();
+        check_oversees(context, units)?;
         if level(context.view)? >= LEVEL_5 {
-            check_different_reviewer(context, row.actor.id, |other| {
-                includes_units(&other.units, row.actor.unit.as_slice())
-            })?;
+            check_different_reviewer(context, row.actor.id, |other| includes_units(&other.units, units))?;
         }
         Ok(Effects::row(1, key, &EmergencyAccessRow { reviewed_by: row.reviewed_by.or(Some(context.actor.id)), ..row }))
     }

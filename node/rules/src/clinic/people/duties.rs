@@ -50,11 +50,9 @@ impl Duties {
     /// Sorts the roles by strictness. Returns `None` if `roles` is empty, or has a role that people cannot hold.
     #[must_use]
     pub fn new(roles: &[Role], units: Vec<UnitId>) -> Option<Self> {
-        if !roles.iter().all(|role| BY_STRICTNESS.contains(role)) {
-            return None;
-        }
         let mut sorted = BY_STRICTNESS.into_iter().filter(|role| roles.contains(role));
-        Some(Self { role: sorted.next()?, other_roles: sorted.collect(), units })
+        let duties = Self { role: sorted.next()?, other_roles: sorted.collect(), units };
+        roles.iter().all(|role| BY_STRICTNESS.contains(role)).then_some(duties)
     }
 
     /// All roles, strictest first.

@@ -3,13 +3,13 @@
 use super::approval::{PartyBarredFromApproving, check_different_person, check_first_approver_role};
 use super::duties::{Duties, includes_units};
 use super::is_staff;
-use super::rows::{self, Credentials, PEOPLE_MAX, PersonRow, expiring_invitation};
+use super::rows::{self, Credentials, PEOPLE_MAX, PersonRow};
 use super::takeover::{self, RESTORE_APPROVER};
 use crate::base::id::{ActorId, UnitId};
 use crate::base::view::{Changes, View};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_7, LEVEL_8, level};
+use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_8, level};
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, ViewResult, put};
@@ -179,7 +179,7 @@ impl Rule for ManagePerson {
 fn save_invitation(context: &RuleContext<'_>, row: &PersonRow, announcement: Option<SensitiveKind>) -> RuleResult {
     let mut edit = Edit::new(context.view);
     takeover::cancel_invitation_wait(&mut edit, row.id)?;
-    let waits = takeover::start_invitation_wait(context, &mut edit, row)?;
+    let waits = takeover::start_link_wait(context, &mut edit, row)?;
     save_person(context, edit, row, if waits { Some(SensitiveKind::ManagerWaits) } else { announcement })
 }
 
@@ -257,10 +257,7 @@ pub(super) fn check_oversees(context: &RuleContext<'_>, units: &[UnitId]) -> Res
 }
 
 pub(super) fn check_units_exist(view: &dyn View, units: &[UnitId]) -> Result<(), RuleError> {
-    for unit in units {
-        directory::rows::unit(view, *unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
-    }
-    Ok(())
+    units.iter().try_for_each(|unit| directory::check_unit_exists(view, *unit))
 }
 
 /// Returns the person's row, and rejects a person who is unknown or has left.
@@ -278,16 +275,8 @@ fn may_be_reinvited(view: &dyn View, row: &PersonRow) -> ViewResult<bool> {
 fn with_new_invitation(context: &RuleContext<'_>, row: PersonRow, digest: Tag) -> ViewResult<PersonRow> {
     let is_enough = (is_staff(row.role) && context.actor.role == Role::Manager)
         || (is_only_manager(context.view, &row)? && !takeover::needs_manager_approval(context.view, row.role)?);
-    let invitation = Some(expiring_invitation(digest, context.now));
-    Ok(PersonRow {
-        first_approver: (!is_enough).then_some(context.actor),
-        access: Credentials {
-            invitation,
-            invited_by: (level(context.view)? >= LEVEL_7).then_some(context.actor.id),
-            ..Credentials::default()
-        },
-        ..row
-    })
+    let access = Credentials::invited(context, digest, context.actor.id)?;
+    Ok(PersonRow { first_approver: (!is_enough).then_some(context.actor), access, ..row })
 }
 
 pub(super) fn is_only_manager(view: &dyn View, row: &PersonRow) -> ViewResult<bool> {

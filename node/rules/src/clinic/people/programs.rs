@@ -195,8 +195,7 @@ pub fn clear_program_secrets(restored: &dyn View) -> ViewResult<Changes> {
 }
 
 pub(crate) fn drop_grant_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
-    for row in programs(edit)?.into_iter().filter(|row| row.proposal.is_some_and(|requested| requested.by.id == author))
-    {
+    for row in programs(edit)?.into_iter().filter(|row| row.proposal.is_some_and(|proposal| proposal.by.id == author)) {
         edit.put(program_row_key(row.id), &ProgramRow { proposal: None, ..row });
     }
     Ok(())
@@ -311,17 +310,14 @@ impl ManageProgram {
         Ok(match (self.1.clone(), current) {
             (ProgramStep::Register { country, grant, secret, .. }, None) => {
                 check_transfer_basis(context.view, &country)?;
-                let id = self.0;
-                let proposal = propose(grant, Some(secret));
-                let tokens = Vec::new();
                 ProgramRow {
-                    id,
+                    id: self.0,
                     version: 0,
                     country,
                     grant,
                     secret: None,
-                    proposal,
-                    tokens,
+                    proposal: propose(grant, Some(secret)),
+                    tokens: Vec::new(),
                     used_at: context.now,
                     is_ended: false,
                     seen_by: None,

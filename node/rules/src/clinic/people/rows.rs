@@ -9,7 +9,10 @@ use super::duties::{Duties, DutiesProposal};
 use crate::base::id::{ActorId, PatientId, PractitionerId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, read, read_all, read_range, row_keys};
+use crate::clinic::scan::row_readers;
+use crate::model::level::{LEVEL_7, level};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, key, next_key, prefix, read_all, read_range, row_keys};
+use crate::model::rule::RuleContext;
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use minicbor::{Decode, Encode};
 
@@ -133,6 +136,12 @@ pub struct EmergencyAccessRow {
 }
 
 impl Credentials {
+    /// The credentials of a person who has only a new invitation, whose link `invited_by` holds.
+    pub(super) fn invited(context: &RuleContext<'_>, digest: Tag, invited_by: ActorId) -> ViewResult<Self> {
+        let invited_by = (level(context.view)? >= LEVEL_7).then_some(invited_by);
+        Ok(Self { invitation: Some(expiring_invitation(digest, context.now)), invited_by, ..Self::default() })
+    }
+
     /// Whether the person has a password.
     #[must_use]
     pub fn is_enrolled(&self) -> bool {
@@ -207,8 +216,10 @@ row_keys! {
     pub(super) fn asserted_name_row_key(id: ActorId) = ASSERTED_NAME;
 }
 
-pub fn person(view: &dyn View, id: ActorId) -> ViewResult<Option<PersonRow>> {
-    read(view, &person_row_key(id))
+row_readers! {
+    pub fn person(id: ActorId) -> Option<PersonRow> = person_row_key;
+    /// The name that a program first gave for a person.
+    pub fn program_asserted_name(id: ActorId) -> Option<Sealed> = asserted_name_row_key;
 }
 
 /// Returns all people, including those who have left.
@@ -222,21 +233,14 @@ pub fn emergency_accesses(view: &dyn View, since: ClusterTime) -> ViewResult<Vec
     read_range(view, range, Order::Descending, PAGE_ROWS_MAX)
 }
 
-/// The name that a program first gave for a person.
-pub fn program_asserted_name(view: &dyn View, id: ActorId) -> ViewResult<Option<Sealed>> {
-    read(view, &asserted_name_row_key(id))
-}
-
 pub(super) fn failed_sign_ins_row_key(at: ClusterTime) -> Vec<u8> {
     key(prefix::FAILED_SIGN_INS, &[&(at.millis() / DAY_MS).to_be_bytes()])
 }
 
 /// Failed sign-ins on the days (UTC) of `period`.
 pub fn failed_sign_ins(view: &dyn View, period: Interval) -> ViewResult<u64> {
-    let range = KeyRange {
-        from: failed_sign_ins_row_key(period.start),
-        to: crate::model::row::next_key(&failed_sign_ins_row_key(period.end)),
-    };
+    let [from, last] = [period.start, period.end].map(failed_sign_ins_row_key);
+    let range = KeyRange { from, to: next_key(&last) };
     Ok(read_range::<u32>(view, range, Order::Ascending, PAGE_ROWS_MAX)?.into_iter().map(u64::from).sum())
 }
 

@@ -228,11 +228,16 @@ impl Credentials {
         self
     }
 
-    fn add_session(&mut self, session: ExpiringSecret, now: ClusterTime) {
+    fn add_session(&mut self, digest: Tag, has_second_factor: bool, now: ClusterTime) {
         self.sessions.retain(|running| now < running.until);
-        let has_second_factor = session.has_second_factor && self.is_exposed.is_none();
-        self.sessions.push(ExpiringSecret { has_second_factor, ..session });
+        let has_second_factor = has_second_factor && self.is_exposed.is_none();
+        self.sessions.push(ExpiringSecret { digest, until: add_ms(now, SESSION_MS), has_second_factor });
         self.sessions.drain(..self.sessions.len().saturating_sub(SESSIONS_MAX));
+    }
+
+    /// Whether the person has a password, and `checked` is the digest of the current secrets.
+    fn has_secrets(&self, checked: Tag) -> bool {
+        self.is_enrolled() && checked.to_bytes() == digest::of_bytes(self.secrets.as_bytes())
     }
 }
 
@@ -242,7 +247,7 @@ impl AuthStep {
     fn credentials_after_delivery(&self, row: &PersonRow, made_at: ClusterTime) -> Option<Credentials> {
         let Self::SignIn { checked, factor, session } = *self else { return None };
         let mut access = Credentials { failures: 0, ..row.access.clone() };
-        if access.secrets.as_bytes().is_empty() || checked.to_bytes() != digest::of_bytes(access.secrets.as_bytes()) {
+        if !access.has_secrets(checked) {
             return None;
         }
         // A code that was also used in the rest of the cluster may have been copied. Such a session works only inside the clinic.
@@ -258,20 +263,14 @@ impl AuthStep {
                 row.access.recovery_codes.contains(&code)
             }
         };
-        access.add_session(
-            ExpiringSecret { digest: session, until: add_ms(made_at, SESSION_MS), has_second_factor },
-            made_at,
-        );
+        access.add_session(session, has_second_factor, made_at);
         Some(access)
     }
 
     /// Returns the person's access after this step, or `None` if the step is refused.
     fn credentials_after(&self, row: &PersonRow, now: ClusterTime) -> Option<Credentials> {
         let mut access = row.access.clone();
-        let is_password_current = |checked: Tag| {
-            let secrets = row.access.secrets.as_bytes();
-            !row.is_locked(now) && !secrets.is_empty() && checked.to_bytes() == digest::of_bytes(secrets)
-        };
+        let is_password_current = |checked| !row.is_locked(now) && row.access.has_secrets(checked);
         match self.clone() {
             Self::Enrol { invitation, secrets, recovery_codes, step } if row.accepts_invitation(&invitation, now) => {
                 Some(Credentials { secrets, recovery_codes, last_totp_step: step, ..Credentials::default() })
@@ -290,14 +289,7 @@ impl AuthStep {
                     }
                     _ => return None,
                 }
-                access.add_session(
-                    ExpiringSecret {
-                        digest: session,
-                        until: add_ms(now, SESSION_MS),
-                        has_second_factor: factor != SecondFactor::None,
-                    },
-                    now,
-                );
+                access.add_session(session, factor != SecondFactor::None, now);
                 Some(access)
             }
             Self::SignOut(session) => {

@@ -26,12 +26,8 @@ use crate::model::wait_clock;
 /// program asserts, because the rules below level 8 then let the operator confirm, who has the recovery key on that day.
 pub(super) const RESTORE_APPROVER: Actor = {
     let nobody = ActorId::from_bytes([0; 16]);
-    Actor {
-        id: nobody,
-        role: Role::Node,
-        unit: None,
-        via_program: Some(ViaProgram { program: nobody, is_asserted: true }),
-    }
+    let via_program = Some(ViaProgram { program: nobody, is_asserted: true });
+    Actor { id: nobody, role: Role::Node, unit: None, via_program }
 };
 
 /// Whether an invitation link for this role needs more than an operator's approval.
@@ -54,8 +50,7 @@ pub(crate) fn mark_former_manager(edit: &mut Edit<'_>, before: &PersonRow, after
 pub(super) fn check_manager_agrees(context: &RuleContext<'_>, first: Actor, role: Role) -> Result<(), RuleError> {
     let is_needed =
         needs_manager_approval(context.view, role)? || first == RESTORE_APPROVER && level(context.view)? >= LEVEL_8;
-    reject_if(is_needed && !is_manager(&first) && !is_manager(&context.actor), Rejection::NeedsManager)?;
-    Ok(())
+    Ok(reject_if(is_needed && !is_manager(&first) && !is_manager(&context.actor), Rejection::NeedsManager)?)
 }
 
 fn is_manager(actor: &Actor) -> bool {
@@ -63,11 +58,7 @@ fn is_manager(actor: &Actor) -> bool {
 }
 
 /// Starts the waiting period of a new link if it needs one, and returns whether it does.
-pub(super) fn start_invitation_wait(
-    context: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    row: &PersonRow,
-) -> ViewResult<bool> {
+pub(super) fn start_link_wait(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &PersonRow) -> ViewResult<bool> {
     let could_confirm =
         |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_enrolled_and_confirmed();
     let waits =
@@ -104,14 +95,11 @@ pub(crate) fn activate_due_invitations(context: &RuleContext<'_>, edit: &mut Edi
 /// The rows cannot be read.
 pub fn manager_invitation_waits(view: &dyn View) -> ViewResult<Vec<(ActorId, u64)>> {
     let mut waits = Vec::new();
-    for_each_row(
-        view,
-        KeyRange::with_prefix(wait_clock::wait_clock_row_key()).after(&wait_clock::wait_clock_row_key()),
-        &mut |key, due| {
-            waits.push((ActorId::from_bytes(trailing_id(key)?), decode(key, due)?));
-            Ok(())
-        },
-    )?;
+    let clock_key = wait_clock::wait_clock_row_key();
+    for_each_row(view, KeyRange::with_prefix(clock_key.clone()).after(&clock_key), &mut |key, due| {
+        waits.push((ActorId::from_bytes(trailing_id(key)?), decode(key, due)?));
+        Ok(())
+    })?;
     Ok(waits)
 }
 

@@ -54,12 +54,7 @@ impl RequestOrigin {
     }
 
     /// Builds a pending item for this request alone.
-    pub(super) fn new_pending_item(
-        &self,
-        context: &RuleContext<'_>,
-        topic: PendingItemTopic,
-        object: Object,
-    ) -> PendingRow {
+    pub(super) fn new_item(&self, context: &RuleContext<'_>, topic: PendingItemTopic, object: Object) -> PendingRow {
         let made_at = self.made_at.min(context.now);
         PendingRow {
             id: self.request,
@@ -108,7 +103,7 @@ impl Delivery<'_> {
         reject_if(has_left && self.lost_access_policy == Some(LostAccessPolicy::Changes), Rejection::NeedsApproval)?;
         let mut effects = match (self.rule.decide(context), self.registration) {
             (Err(RuleError::Rejected(Rejection::Duplicate { patient, .. })), Some(new)) => {
-                self.register_despite_duplicate(context, new, patient)?
+                self.register_duplicate(context, new, patient)?
             }
             (result, _) => result?,
         };
@@ -127,15 +122,10 @@ impl Delivery<'_> {
 
     /// Registers a patient whose CPF another patient has, and opens a pending item. A rejection would strand the patient's notes.
     /// The CPF's token moves to the second place, where it is searchable but need not be unique.
-    fn register_despite_duplicate(
-        &self,
-        context: &RuleContext<'_>,
-        new: &RegisterPatient,
-        other: PatientId,
-    ) -> RuleResult {
+    fn register_duplicate(&self, context: &RuleContext<'_>, new: &RegisterPatient, other: PatientId) -> RuleResult {
         let tokens: Vec<Tag> = [NO_TOKEN].iter().chain(&new.tokens).copied().take(TOKENS_MAX).collect();
         let mut effects = new.register_with_tokens(context, &tokens)?;
-        let item = self.origin.new_pending_item(context, PendingItemTopic::SameCpf, Object::Patient(new.patient));
+        let item = self.origin.new_item(context, PendingItemTopic::SameCpf, Object::Patient(new.patient));
         let item = PendingRow { patient: Some(new.patient), other_patient: Some(other), ..item };
         rows::put_pending_item(&mut effects.changes, &item);
         Ok(effects)
@@ -146,7 +136,7 @@ impl Delivery<'_> {
         let hash =
             digest::of_bytes(&[b"review", &context.actor.id.as_bytes()[..], self.origin.unit.as_bytes()].concat());
         let id = RequestId::from_bytes(hash.first_chunk().copied().unwrap_or_default());
-        let new = self.origin.new_pending_item(context, PendingItemTopic::Review, Object::Person(context.actor.id));
+        let new = self.origin.new_item(context, PendingItemTopic::Review, Object::Person(context.actor.id));
         let item = match rows::pending_item(context.view, id)? {
             Some(open) => PendingRow { count: open.count.saturating_add(1), last_made_at: new.made_at, ..open },
             None => PendingRow { id, code: Rejection::NeedsApproval.code(), ..new },

@@ -5,6 +5,7 @@ use super::rows::{self, DeliveryResultRow, DeliveryState};
 use crate::base::id::RequestId;
 use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::limits::reject_if;
 use crate::model::outcome::Rejection;
 use crate::model::row::{ViewResult, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -35,9 +36,8 @@ impl Rule for Resolve {
         let item = rows::pending_item(context.view, self.id)?.filter(|item| item.count == self.seen_count);
         let item = item.ok_or(Rejection::PendingChanged)?;
         let role = context.actor.role;
-        if !(if self.discard { item.may_discard(role) } else { item.may_apply(role) }) {
-            return Err(Rejection::Denied.into());
-        }
+        let is_allowed = if self.discard { item.may_discard(role) } else { item.may_apply(role) };
+        reject_if(!is_allowed, Rejection::Denied)?;
         let mut changes = Changes::new();
         delete(&mut changes, rows::pending_item_row_key(item.id));
         delete(&mut changes, rows::pending_by_unit_key(item.unit, item.id));
@@ -48,9 +48,8 @@ impl Rule for Resolve {
         }
         let state = if self.discard { DeliveryState::Discarded } else { DeliveryState::Resolved };
         for request in requests {
-            if let Some(row @ DeliveryResultRow { state: DeliveryState::Held { .. }, .. }) =
-                rows::delivery_result(context.view, request)?
-            {
+            let row = rows::delivery_result(context.view, request)?;
+            if let Some(row @ DeliveryResultRow { state: DeliveryState::Held { .. }, .. }) = row {
                 let decided = DeliveryResultRow { state, decided_at: context.now, ..row };
                 put(&mut changes, rows::delivery_result_row_key(request), &decided);
             }

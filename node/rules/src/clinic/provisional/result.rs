@@ -9,11 +9,12 @@ use super::rows::{self, DeliveryState, PendingItemTopic, PendingRequestRow, Pend
 use crate::base::id::{PatientId, RequestId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View};
+use crate::clinic::effects::affected_in_unit;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
 use crate::model::row::{ViewResult, put};
-use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Actor, Sealed};
 use crate::ops::keys::rows::KeyOwner;
 use minicbor::{Decode, Encode};
@@ -98,65 +99,45 @@ impl Rule for NoteDelivery {
         }
         let (item, code) = match &self.verdict {
             DeliveryVerdict::Confirmed(version) => {
-                return Ok(self.record_result(context, DeliveryState::Confirmed { version: *version }));
+                return self.record(context, DeliveryState::Confirmed { version: *version });
             }
-            DeliveryVerdict::Refused(code) => {
-                return Ok(self.record_result(context, DeliveryState::Refused { code: *code }));
+            DeliveryVerdict::Refused(code) => return self.record(context, DeliveryState::Refused { code: *code }),
+            DeliveryVerdict::Lost(until, object) => {
+                let item = self.origin.new_item(context, PendingItemTopic::Lost, *object);
+                (PendingRow { last_made_at: (*until).min(context.now), ..item }, 0)
             }
-            DeliveryVerdict::Lost(until, object) => (
-                PendingRow {
-                    last_made_at: (*until).min(context.now),
-                    ..self.origin.new_pending_item(context, PendingItemTopic::Lost, *object)
-                },
-                0,
-            ),
             DeliveryVerdict::Held(held) => {
                 let item = self.pending_item_for(context, held)?;
-                let step = PendingRequestRow {
-                    request: self.origin.request,
-                    owner: held.owner,
-                    content: held.content.clone(),
-                };
+                let content = held.content.clone();
+                let step = PendingRequestRow { request: self.origin.request, owner: held.owner, content };
                 put(&mut changes, rows::pending_request_row_key(item.id, item.count), &step);
                 (item, held.code)
             }
         };
         rows::put_pending_item(&mut changes, &item);
         self.origin.put_delivery_result(&mut changes, context.now, DeliveryState::Held { pending: item.id, code });
-        let affected = AffectedObject {
-            object: Object::Pending(item.id),
-            patient: item.patient,
-            unit: Some(item.unit),
-            version: None,
-        };
-        Ok(Effects { affected: vec![affected], ..Effects::changed(item.count, changes) })
+        let affected = vec![affected_in_unit(Object::Pending(item.id), item.patient, item.unit)];
+        Ok(Effects { affected, ..Effects::changed(item.count, changes) })
     }
 }
 
 impl NoteDelivery {
-    fn record_result(&self, context: &RuleContext<'_>, state: DeliveryState) -> Effects {
+    fn record(&self, context: &RuleContext<'_>, state: DeliveryState) -> RuleResult {
         let mut changes = Changes::new();
         self.origin.put_delivery_result(&mut changes, context.now, state);
-        Effects::unaudited(changes)
+        Ok(Effects::unaudited(changes))
     }
 
     /// Returns the pending item that includes this request: the one that it joins, or a new one.
     fn pending_item_for(&self, context: &RuleContext<'_>, held: &HeldRequest) -> ViewResult<PendingRow> {
         let HeldRequest { topic, code, author, patient, object, .. } = *held;
-        let new = PendingRow { code, author, patient, ..self.origin.new_pending_item(context, topic, object) };
+        let new = PendingRow { code, author, patient, ..self.origin.new_item(context, topic, object) };
         let open = held.joins.map(|id| rows::pending_item(context.view, id)).transpose()?.flatten();
-        Ok(
-            match open.filter(|open| (open.topic, open.object) == (topic, object) && open.count < PENDING_REQUESTS_MAX)
-            {
-                // One request that needs approval is enough for the whole item to need it.
-                Some(open) => PendingRow {
-                    code: if new.needs_approval() { code } else { open.code },
-                    last_made_at: new.made_at,
-                    count: open.count + 1,
-                    ..open
-                },
-                None => new,
-            },
-        )
+        let open =
+            open.filter(|open| (open.topic, open.object) == (topic, object) && open.count < PENDING_REQUESTS_MAX);
+        let Some(open) = open else { return Ok(new) };
+        // One request that needs approval is enough for the whole item to need it.
+        let code = if new.needs_approval() { code } else { open.code };
+        Ok(PendingRow { code, last_made_at: new.made_at, count: open.count + 1, ..open })
     }
 }

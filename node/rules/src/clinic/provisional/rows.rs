@@ -11,9 +11,10 @@ use crate::base::id::{NodeId, PatientId, RequestId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View};
 use crate::clinic::directory;
+use crate::clinic::scan::row_readers;
 use crate::model::audit_entry::Object;
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, put, put_marker, read, read_range, row_keys, trailing_id,
+    KeyRange, PAGE_ROWS_MAX, ViewResult, prefix, put, put_marker, read_range, row_keys, trailing_id,
 };
 use crate::model::values::{Actor, Sealed, Tag};
 use crate::ops::keys::rows::KeyOwner;
@@ -179,13 +180,12 @@ row_keys! {
     pub(super) fn served_unit_row_key(node: NodeId) = SERVED_UNIT;
 }
 
-/// Returns the result of a provisional request; `None` until the request is delivered.
-pub fn delivery_result(view: &dyn View, request: RequestId) -> ViewResult<Option<DeliveryResultRow>> {
-    read(view, &delivery_result_row_key(request))
-}
-
-pub fn pending_item(view: &dyn View, id: RequestId) -> ViewResult<Option<PendingRow>> {
-    read(view, &pending_item_row_key(id))
+row_readers! {
+    /// Returns the result of a provisional request; `None` until the request is delivered.
+    pub fn delivery_result(request: RequestId) -> Option<DeliveryResultRow> = delivery_result_row_key;
+    pub fn pending_item(id: RequestId) -> Option<PendingRow> = pending_item_row_key;
+    /// Returns the unit that a node has declared that it serves.
+    pub fn declared_served_unit(node: NodeId) -> Option<UnitId> = served_unit_row_key;
 }
 
 /// The open items of one unit or of all, in the order of their ids, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -195,19 +195,14 @@ pub fn pending_items(
     after: Option<RequestId>,
     limit: usize,
 ) -> ViewResult<Vec<PendingRow>> {
-    let start = match unit {
-        Some(unit) => key(prefix::PENDING_BY_UNIT, &[unit.as_bytes()]),
-        None => key(prefix::PENDING, &[]),
+    let range = match unit {
+        Some(unit) => KeyRange::of_owner(prefix::PENDING_BY_UNIT, unit),
+        None => KeyRange::of_kind(prefix::PENDING),
     };
-    let cursor = after.map(|after| [start.as_slice(), after.as_bytes()].concat());
-    let range = KeyRange::with_prefix(start.clone()).after_cursor(cursor);
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    let rows = range.after_id(after).page(view, Order::Ascending, limit)?;
+    let item_of = |key: &[u8]| pending_item(view, RequestId::from_bytes(trailing_id(key)?));
     // An item may be resolved between the two reads.
-    rows.iter().filter_map(|(key, _)| pending_item_by_index_key(view, key).transpose()).collect()
-}
-
-fn pending_item_by_index_key(view: &dyn View, key: &[u8]) -> ViewResult<Option<PendingRow>> {
-    pending_item(view, RequestId::from_bytes(trailing_id(key)?))
+    rows.iter().filter_map(|(key, _)| item_of(key).transpose()).collect()
 }
 
 pub(super) fn put_pending_item(changes: &mut Changes, row: &PendingRow) {
@@ -217,13 +212,7 @@ pub(super) fn put_pending_item(changes: &mut Changes, row: &PendingRow) {
 
 /// The requests that an item holds, in the order in which they were made.
 pub fn pending_requests(view: &dyn View, id: RequestId) -> ViewResult<Vec<PendingRequestRow>> {
-    let range = KeyRange::with_prefix(key(prefix::PENDING_STEP, &[id.as_bytes()]));
-    read_range(view, range, Order::Ascending, PAGE_ROWS_MAX)
-}
-
-/// Returns the unit that a node has declared that it serves.
-pub fn declared_served_unit(view: &dyn View, node: NodeId) -> ViewResult<Option<UnitId>> {
-    read(view, &served_unit_row_key(node))
+    read_range(view, KeyRange::of_owner(prefix::PENDING_STEP, id), Order::Ascending, PAGE_ROWS_MAX)
 }
 
 /// Returns the unit whose provisional work a node accepts: the declared unit, or else the one named like the node's site, or else

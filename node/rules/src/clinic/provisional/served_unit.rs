@@ -7,8 +7,6 @@ use crate::base::id::UnitId;
 use crate::base::view::Changes;
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::{delete, put};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
@@ -21,14 +19,8 @@ impl Rule for ServeUnit {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let key = rows::served_unit_row_key(context.via);
-        let mut changes = Changes::new();
-        match self.0 {
-            None => delete(&mut changes, key),
-            Some(unit) => {
-                directory::rows::unit(context.view, unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
-                put(&mut changes, key, &unit);
-            }
-        }
-        Ok(Effects::changed(0, changes))
+        let Some(unit) = self.0 else { return Ok(Effects::changed(0, Changes::from([(key, None)]))) };
+        directory::check_unit_exists(context.view, unit)?;
+        Ok(Effects::row(0, key, &unit))
     }
 }

@@ -5,6 +5,7 @@ use crate::base::id::{PatientId, RecordId, UnitId};
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View};
+use crate::clinic::effects::unchanged_or_exists;
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
@@ -48,17 +49,13 @@ impl Rule for AddRecord {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = self.record;
-        let patient = self.patient;
-        let unit = self.unit;
-        let authored_at = self.authored_at;
+        let Self { record: id, patient, unit, authored_at, .. } = *self;
         if let Some(row) = rows::record(context.view, id)? {
             let is_same =
                 row.patient == patient && row.unit == unit && row.kind == self.kind && row.authored_at == authored_at;
-            let exists = Rejection::Exists { what: ObjectKind::Record };
-            return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
+            return unchanged_or_exists(is_same, row.version, ObjectKind::Record);
         }
-        reject_if(directory::rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
+        directory::check_unit_exists(context.view, unit)?;
         patients::check_patient_active(context.view, patient)?;
         let row = RecordRow { patient, unit, kind: self.kind.clone(), authored_at, version: 1, withdrawn_in: None };
         let version = RecordVersionRow {
@@ -79,15 +76,10 @@ impl Rule for AddRecord {
 }
 
 /// Rejects the values of a new record that are outside their limits.
-pub(crate) fn check_new_record(
-    id: RecordId,
-    kind: &str,
-    authored_at: ClusterTime,
-    content: &Sealed,
-) -> Result<(), Rejection> {
+pub(crate) fn check_new_record(id: RecordId, kind: &str, date: ClusterTime, content: &Sealed) -> Result<(), Rejection> {
     check_not_nil(&[id.is_nil()])?;
     require(is_valid_kind(kind), Field::Kind)?;
-    check_time_range(&[authored_at])?;
+    check_time_range(&[date])?;
     check_content_sizes(&[content])
 }
 
@@ -178,9 +170,8 @@ impl Rule for WithdrawRecord {
 }
 
 fn right_on_record(view: &dyn View, id: RecordId, action: Action) -> ViewResult<Right> {
-    let row = rows::record(view, id)?;
-    let right = Right::new(Module::Records, action, Object::Record(id));
-    Ok(Right { unit: row.as_ref().map(|row| row.unit), patient: row.map(|row| row.patient), ..right })
+    let (unit, patient) = rows::record(view, id)?.map(|row| (row.unit, row.patient)).unzip();
+    Ok(Right { unit, patient, ..Right::new(Module::Records, action, Object::Record(id)) })
 }
 
 fn check_amendment(reason: &Sealed, content: &Sealed, authored_at: Option<ClusterTime>) -> Result<(), Rejection> {
@@ -192,9 +183,8 @@ fn check_amendment(reason: &Sealed, content: &Sealed, authored_at: Option<Cluste
 /// Returns the record, if nobody has changed it since the author saw it.
 fn load_at_version(view: &dyn View, id: RecordId, seen_version: u32) -> Result<RecordRow, RuleError> {
     let row = rows::record(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Record })?;
-    if row.version != seen_version && !planted(Bug::StaleRecord) {
-        return Err(Rejection::StaleVersion { current: row.version }.into());
-    }
+    let is_stale = row.version != seen_version && !planted(Bug::StaleRecord);
+    reject_if(is_stale, Rejection::StaleVersion { current: row.version })?;
     Ok(row)
 }
 

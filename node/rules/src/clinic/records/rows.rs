@@ -9,9 +9,8 @@
 use crate::base::id::{ActorId, PatientId, RecordId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, ViewResult, for_each_patient_key, key, prefix, prefix_of, read, row_keys, trailing_id,
-};
+use crate::clinic::scan::row_readers;
+use crate::model::row::{KeyRange, ViewResult, for_each_patient_key, prefix, prefix_of, row_keys, trailing_id};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 use std::ops::RangeInclusive;
@@ -69,13 +68,10 @@ row_keys! {
     pub fn record_by_patient_key(patient: PatientId, authored_at: ClusterTime, id: RecordId) = RECORD_BY_PATIENT;
 }
 
-pub fn record(view: &dyn View, id: RecordId) -> ViewResult<Option<RecordRow>> {
-    read(view, &record_row_key(id))
-}
-
-/// Returns one version of a record. Versions count from 1.
-pub fn record_version(view: &dyn View, id: RecordId, version: u32) -> ViewResult<Option<RecordVersionRow>> {
-    read(view, &record_version_key(id, version))
+row_readers! {
+    pub fn record(id: RecordId) -> Option<RecordRow> = record_row_key;
+    /// Returns one version of a record. Versions count from 1.
+    pub fn record_version(id: RecordId, version: u32) -> Option<RecordVersionRow> = record_version_key;
 }
 
 /// The date that a record had at `version`, if a later version has changed it.
@@ -95,7 +91,7 @@ pub struct RecordCursor {
     pub record: RecordId,
 }
 
-/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) of a patient's records, sorted in `order` by the time they were authored.
+/// Returns at most `limit` (and `PAGE_ROWS_MAX`) of a patient's records, sorted in `order` by the time they were authored.
 /// Starts beyond `after`, and stays within `authored` if given.
 pub fn records_of_patient(
     view: &dyn View,
@@ -106,21 +102,15 @@ pub fn records_of_patient(
     limit: usize,
 ) -> ViewResult<Vec<(RecordId, RecordRow)>> {
     let nil = RecordId::default();
-    let mut range = KeyRange::with_prefix(key(prefix::RECORD_BY_PATIENT, &[patient.as_bytes()]));
+    let mut range = KeyRange::of_owner(prefix::RECORD_BY_PATIENT, patient);
     if let Some(Interval { start, end }) = authored {
         range.from = record_by_patient_key(patient, start, nil);
         range.to = record_by_patient_key(patient, end, nil);
     }
     if let Some(RecordCursor { authored_at, record }) = after {
-        let place = record_by_patient_key(patient, authored_at, record);
-        range = range.after_in_order(place, order);
+        range = range.after_in_order(record_by_patient_key(patient, authored_at, record), order);
     }
-    let rows = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
-    let with_row = |mark: &[u8]| {
-        let id = RecordId::from_bytes(trailing_id(mark)?);
-        Ok((id, record(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
-    };
-    rows.iter().map(|(mark, _)| with_row(mark)).collect()
+    range.indexed_rows(view, order, limit, record)
 }
 
 /// Calls `visit` for every record of these patients. One pass costs far less than a search for each patient.

@@ -19,9 +19,10 @@ use crate::base::id::{ActorId, AppointmentId, PatientId, PractitionerId, RoomId,
 use crate::base::planted::{Bug, planted};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::clinic::scan::{paged, row_readers};
 use crate::model::outcome::Resource;
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, ViewResult, delete, for_each_patient_key, key, prefix, prefix_of, put, put_marker, read,
+    KeyRange, PAGE_ROWS_MAX, ViewResult, delete, for_each_patient_key, key, prefix, prefix_of, put, put_marker,
     row_keys,
 };
 use crate::model::rule::RuleContext;
@@ -83,6 +84,12 @@ impl AppointmentRow {
     pub fn document_ciphertext<'a>(&'a self, corrected: Option<&'a Correction>) -> (u32, &'a Sealed) {
         corrected.map_or((1, &self.content), |it| (it.version, &it.text))
     }
+
+    /// Returns a copy of the booking as the next version, which the command's actor writes.
+    pub(super) fn next_version(&self, context: &RuleContext<'_>) -> Self {
+        let version = self.version.saturating_add(1);
+        Self { version, changed_at: context.now, changed_by: context.actor.id, ..self.clone() }
+    }
 }
 
 /// A text or the document of a booking, as somebody corrected it.
@@ -96,13 +103,13 @@ pub struct Correction {
     pub text: Sealed,
 }
 
-/// Whether a booking holds its slot.
+/// Whether a booking holds its slot. The discriminants are stored in index keys.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Occupancy {
     /// Booked, arrived or closed.
-    Held,
+    Held = 0,
     /// Cancelled or no-show.
-    Freed,
+    Freed = 1,
 }
 
 impl Occupancy {
@@ -111,13 +118,6 @@ impl Occupancy {
             AppointmentState::Cancelled if planted(Bug::CancelledHolds) => Self::Held,
             AppointmentState::Booked | AppointmentState::Arrived | AppointmentState::Closed => Self::Held,
             AppointmentState::Cancelled | AppointmentState::NoShow => Self::Freed,
-        }
-    }
-
-    const fn key_byte(self) -> u8 {
-        match self {
-            Self::Held => 0,
-            Self::Freed => 1,
         }
     }
 }
@@ -156,15 +156,16 @@ impl From<Resource> for AgendaOwner {
 }
 
 /// Groups bookings by duration. The class is part of the index key, so an overlap search looks back only by the class's longest
-/// duration. Nearly all bookings are short; without classes, each search would read a whole day of them.
+/// duration. Nearly all bookings are short; without classes, each search would read a whole day of them. The
+/// discriminants are stored.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum LengthClass {
     /// At most an hour.
-    Hour,
+    Hour = 0,
     /// At most four hours.
-    FourHours,
+    FourHours = 1,
     /// At most [`LENGTH_MS_MAX`].
-    Day,
+    Day = 2,
 }
 
 impl LengthClass {
@@ -172,13 +173,10 @@ impl LengthClass {
     pub const ALL: [Self; 3] = [Self::Hour, Self::FourHours, Self::Day];
 
     pub const fn for_interval(interval: Interval) -> Self {
-        let length = interval.length_ms();
-        if length <= Self::Hour.length_ms_max() {
-            Self::Hour
-        } else if length <= Self::FourHours.length_ms_max() {
-            Self::FourHours
-        } else {
-            Self::Day
+        match interval.length_ms() {
+            length if length <= Self::Hour.length_ms_max() => Self::Hour,
+            length if length <= Self::FourHours.length_ms_max() => Self::FourHours,
+            _ => Self::Day,
         }
     }
 
@@ -196,20 +194,16 @@ impl LengthClass {
     pub const fn is_long(self) -> bool {
         !matches!(self, Self::Hour)
     }
-
-    const fn key_byte(self) -> u8 {
-        match self {
-            Self::Hour => 0,
-            Self::FourHours => 1,
-            Self::Day => 2,
-        }
-    }
 }
 
 row_keys! { pub fn appointment_row_key(id: AppointmentId) = APPOINTMENT; }
 
-pub fn appointment(view: &dyn View, id: AppointmentId) -> ViewResult<Option<AppointmentRow>> {
-    read(view, &appointment_row_key(id))
+row_readers! {
+    pub fn appointment(id: AppointmentId) -> Option<AppointmentRow> = appointment_row_key;
+    /// Returns how many held bookings of a long class an agenda has. Every search reads this row, so it stays in memory, whereas even
+    /// an empty range scan would cost the storage engine as much as many row reads.
+    pub fn long_booking_count(owner: AgendaOwner, class: LengthClass) -> u64 =
+        long_booking_count_key, unwrap_or_default;
 }
 
 /// Builds an agenda index key up to the start time, with spare capacity for the rest of the key.
@@ -218,7 +212,7 @@ fn agenda_prefix(agenda: AgendaOwner, occupancy: Occupancy, class: LengthClass, 
     let mut key = Vec::with_capacity(AGENDA_KEY_BYTES);
     key.extend([prefix::AGENDA.byte(), kind]);
     key.extend(owner);
-    key.extend([occupancy.key_byte(), class.key_byte()]);
+    key.extend([occupancy as u8, class as u8]);
     key.extend(start.to_key());
     key
 }
@@ -234,13 +228,7 @@ pub fn agenda_key(owner: AgendaOwner, occupancy: Occupancy, interval: Interval, 
 /// Key of the number of held bookings of a long class in an agenda.
 pub fn long_booking_count_key(agenda: AgendaOwner, class: LengthClass) -> Vec<u8> {
     let (kind, owner) = agenda.key_parts();
-    key(prefix::LONG_BOOKINGS, &[&[kind], owner, &[class.key_byte()]])
-}
-
-/// Returns how many held bookings of a long class an agenda has. Every search reads this row, so it stays in memory, whereas even
-/// an empty range scan would cost the storage engine as much as many row reads.
-pub fn long_booking_count(view: &dyn View, owner: AgendaOwner, class: LengthClass) -> ViewResult<u64> {
-    Ok(read(view, &long_booking_count_key(owner, class))?.unwrap_or(0))
+    key(prefix::LONG_BOOKINGS, &[&[kind], owner, &[class as u8]])
 }
 
 /// Returns the index range of the bookings in one agenda and length class that may overlap `interval`. The range looks back by
@@ -299,6 +287,8 @@ impl AgendaEntry {
     }
 }
 
+type EntriesResult = ViewResult<Vec<AgendaEntry>>;
+
 /// A pagination cursor: the last booking of the previous page.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct AgendaCursor {
@@ -337,6 +327,17 @@ pub fn agenda_bookings(
         Ok((id, appointment(view, id)?.ok_or(ViewFault::Row { prefix: prefix::AGENDA.byte() })?))
     };
     entries.into_iter().take(limit.min(PAGE_ROWS_MAX)).map(with_row).collect()
+}
+
+/// Iterates over all bookings of one registration, in the order of [`agenda_bookings`].
+pub(crate) fn all_bookings_of_patient(
+    view: &dyn View,
+    patient: PatientId,
+) -> impl Iterator<Item = ViewResult<(AppointmentId, AppointmentRow)>> {
+    let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
+    let owner = AgendaOwner::Patient(patient);
+    let read_page = move |after, limit| agenda_bookings(view, owner, ever, AgendaFilter::All, after, limit);
+    paged(PAGE_ROWS_MAX, read_page, |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id })
 }
 
 /// Calls `visit` for every booking of these patients. One pass costs far less than a search for each patient.
@@ -380,12 +381,7 @@ pub fn agenda_index_entries(
 }
 
 /// The first `limit` bookings of a range that end inside the interval or after it.
-fn scan_overlapping(
-    view: &dyn View,
-    mut range: KeyRange,
-    interval: Interval,
-    limit: usize,
-) -> ViewResult<Vec<AgendaEntry>> {
+fn scan_overlapping(view: &dyn View, mut range: KeyRange, interval: Interval, limit: usize) -> EntriesResult {
     let mut entries = Vec::new();
     // Bookings that end before the interval are skipped, so a page may take several scans.
     while entries.len() < limit {
@@ -407,13 +403,8 @@ fn scan_overlapping(
 
 /// The four agendas that show a booking.
 fn agenda_owners(row: &AppointmentRow) -> [AgendaOwner; 4] {
-    let Slot { unit, practitioner, room, .. } = row.slot;
-    [
-        AgendaOwner::Unit(unit),
-        AgendaOwner::Practitioner(practitioner),
-        AgendaOwner::Room(room),
-        AgendaOwner::Patient(row.patient),
-    ]
+    use AgendaOwner::{Patient, Practitioner, Room, Unit};
+    [Unit(row.slot.unit), Practitioner(row.slot.practitioner), Room(row.slot.room), Patient(row.patient)]
 }
 
 fn index_keys(id: AppointmentId, row: &AppointmentRow) -> [Vec<u8>; 4] {
@@ -427,24 +418,26 @@ fn long_booking_counters(row: &AppointmentRow) -> BTreeSet<(AgendaOwner, LengthC
     agenda_owners(row).into_iter().filter(|_| counts).map(|owner| (owner, class)).collect()
 }
 
-/// Updates the long-booking counters that searches rely on.
-fn update_long_counters(
+/// Returns the changes that replace a booking's index rows, and update the long-booking counters that searches rely on.
+fn update_indexes(
     view: &dyn View,
-    changes: &mut Changes,
+    id: AppointmentId,
     before: Option<&AppointmentRow>,
     after: Option<&AppointmentRow>,
-) -> ViewResult {
-    let (old, new) =
-        (before.map(long_booking_counters).unwrap_or_default(), after.map(long_booking_counters).unwrap_or_default());
+) -> ViewResult<Changes> {
+    let mut changes = Changes::new();
+    before.into_iter().flat_map(|row| index_keys(id, row)).for_each(|key| delete(&mut changes, key));
+    after.into_iter().flat_map(|row| index_keys(id, row)).for_each(|key| put_marker(&mut changes, key));
+    let [old, new] = [before, after].map(|row| row.map(long_booking_counters).unwrap_or_default());
     for &(owner, class) in old.symmetric_difference(&new) {
         let count = long_booking_count(view, owner, class)?;
         let count = if new.contains(&(owner, class)) { count.saturating_add(1) } else { count.saturating_sub(1) };
         match count {
-            0 => delete(changes, long_booking_count_key(owner, class)),
-            count => put(changes, long_booking_count_key(owner, class), &count),
+            0 => delete(&mut changes, long_booking_count_key(owner, class)),
+            count => put(&mut changes, long_booking_count_key(owner, class), &count),
         }
     }
-    Ok(())
+    Ok(changes)
 }
 
 /// Returns the changes that write a booking: its row, its index rows and its version.
@@ -457,14 +450,7 @@ pub(super) fn write_booking(
     let mut changes = Changes::new();
     let place = |row: &AppointmentRow| (row.slot, Occupancy::for_state(row.state));
     if before.map(place) != Some(place(after)) {
-        let before = before.filter(|_| !planted(Bug::MoveKeepsOldSlot));
-        for key in before.map(|row| index_keys(id, row)).into_iter().flatten() {
-            delete(&mut changes, key);
-        }
-        for key in index_keys(id, after) {
-            put_marker(&mut changes, key);
-        }
-        update_long_counters(context.view, &mut changes, before, Some(after))?;
+        changes = update_indexes(context.view, id, before.filter(|_| !planted(Bug::MoveKeepsOldSlot)), Some(after))?;
     }
     put(&mut changes, appointment_row_key(id), after);
     versions::put_version_row(context, &mut changes, id, before, after)?;
@@ -473,12 +459,7 @@ pub(super) fn write_booking(
 
 /// Returns the changes that free a booking's slot, before the booking takes another one ([`take_slot`]).
 pub(super) fn free_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> ViewResult<Changes> {
-    let mut changes = Changes::new();
-    for key in index_keys(id, row) {
-        delete(&mut changes, key);
-    }
-    update_long_counters(view, &mut changes, Some(row), None)?;
-    Ok(changes)
+    update_indexes(view, id, Some(row), None)
 }
 
 /// Deletes a booking with its versions.
@@ -493,21 +474,16 @@ pub(crate) fn erase_booking(view: &dyn View, id: AppointmentId, row: &Appointmen
 /// audit trail uses to find out who has seen the patient's name.
 pub(crate) fn remove_from_unit_agendas(view: &dyn View, id: AppointmentId) -> ViewResult<Changes> {
     let mut changes = Changes::new();
-    if let Some(row) = appointment(view, id)? {
-        for owner in agenda_owners(&row).into_iter().filter(|owner| !matches!(owner, AgendaOwner::Patient(_))) {
-            delete(&mut changes, agenda_key(owner, Occupancy::Freed, row.slot.interval, id));
-        }
+    let Some(row) = appointment(view, id)? else { return Ok(changes) };
+    for owner in agenda_owners(&row).into_iter().filter(|owner| !matches!(owner, AgendaOwner::Patient(_))) {
+        delete(&mut changes, agenda_key(owner, Occupancy::Freed, row.slot.interval, id));
     }
     Ok(changes)
 }
 
 /// Returns the changes that give a booking a slot after [`free_slot`]. The caller must add the version row.
 pub(super) fn take_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> ViewResult<Changes> {
-    let mut changes = Changes::new();
-    for key in index_keys(id, row) {
-        put_marker(&mut changes, key);
-    }
-    update_long_counters(view, &mut changes, None, Some(row))?;
+    let mut changes = update_indexes(view, id, None, Some(row))?;
     put(&mut changes, appointment_row_key(id), row);
     Ok(changes)
 }

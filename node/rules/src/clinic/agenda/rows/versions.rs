@@ -143,15 +143,9 @@ pub(super) fn put_version_row(
         Some(before) if before.state == after.state => before.reason_version,
         _ => after.version,
     };
-    put(
-        changes,
-        appointment_version_key(id, after.version),
-        &AppointmentVersionRow {
-            reason_version,
-            made_at: context.made_at,
-            ..AppointmentVersionRow::from_booking(after)
-        },
-    );
+    let version = AppointmentVersionRow::from_booking(after);
+    let version = AppointmentVersionRow { reason_version, made_at: context.made_at, ..version };
+    put(changes, appointment_version_key(id, after.version), &version);
     Ok(())
 }
 

@@ -6,12 +6,13 @@
 //! 8f node u64 | committed[8] | upload[16] | part u32             ExpectedPartRow
 //! ```
 
-use super::{PartId, UploadState, upload};
+use super::{PartId, upload};
 use crate::base::id::{ChunkId, NodeId, PatientId, StoreIncarnation, UploadId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
+use crate::clinic::scan::{RowId, row_readers};
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, next_key, prefix, prefix_of, read, read_entries, row_keys,
+    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, next_key, prefix, prefix_of, read_entries, row_keys,
 };
 use crate::ops::members::rows::ChunkTotals;
 use minicbor::{Decode, Encode};
@@ -73,9 +74,12 @@ impl ExpectedPartRow {
     }
 }
 
-/// Key of the index row from a chunk to a part that references it.
-pub fn chunk_reference_row_key(chunk: ChunkId, part_id: PartId) -> Vec<u8> {
-    key(prefix::CHUNK, &[chunk.as_bytes(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()])
+row_keys! {
+    /// Key of the index row from a chunk to a part that references it.
+    pub fn chunk_reference_row_key(chunk: ChunkId, part_id: PartId) = CHUNK;
+    pub fn tombstone_row_key(chunk: ChunkId) = TOMBSTONE;
+    /// Key of the row that says that a node should hold a part.
+    pub fn expected_part_row_key(node: NodeId, committed_at: ClusterTime, part_id: PartId) = EXPECTED;
 }
 
 /// Lists the parts that reference a chunk, whatever their upload's state, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -85,45 +89,20 @@ pub fn parts_of_chunk(
     after: Option<PartId>,
     limit: usize,
 ) -> ViewResult<Vec<(PartId, ChunkRow)>> {
-    let cursor = after.map(|after| chunk_reference_row_key(chunk, after));
-    let range = KeyRange::with_prefix(key(prefix::CHUNK, &[chunk.as_bytes()])).after_cursor(cursor);
-    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), PartId::from_key_suffix)
+    KeyRange::of_owner(prefix::CHUNK, chunk).after_id(after).entries(view, limit)
 }
 
-row_keys! { pub fn tombstone_row_key(chunk: ChunkId) = TOMBSTONE; }
-
-/// Returns a chunk's tombstone, which exists only while it waits for nodes.
-pub fn tombstone(view: &dyn View, chunk: ChunkId) -> ViewResult<Option<TombstoneRow>> {
-    read(view, &tombstone_row_key(chunk))
+row_readers! {
+    /// Returns a chunk's tombstone, which exists only while it waits for nodes.
+    pub fn tombstone(chunk: ChunkId) -> Option<TombstoneRow> = tombstone_row_key;
+    /// Returns the row of a part that a node should hold, or `None` if the node need not hold the part.
+    pub fn expected_part(node: NodeId, committed_at: ClusterTime, part_id: PartId) -> Option<ExpectedPartRow> =
+        expected_part_row_key;
 }
 
 /// Tombstones in order of their chunks, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn tombstones(view: &dyn View, after: Option<ChunkId>, limit: usize) -> ViewResult<Vec<(ChunkId, TombstoneRow)>> {
-    let range = KeyRange::of_kind(prefix::TOMBSTONE).after_cursor(after.map(tombstone_row_key));
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter()
-        .map(|(key, value)| {
-            let chunk = key.last_chunk::<32>().ok_or(ViewFault::Row { prefix: prefix_of(key) })?;
-            Ok((ChunkId::from_bytes(*chunk), decode(key, value)?))
-        })
-        .collect()
-}
-
-/// Key of the row that says that a node should hold a part.
-pub fn expected_part_row_key(node: NodeId, committed_at: ClusterTime, part_id: PartId) -> Vec<u8> {
-    let parts: [&[u8]; 4] =
-        [&node.get().to_be_bytes(), &committed_at.to_key(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()];
-    key(prefix::EXPECTED, &parts)
-}
-
-/// Returns the row of a part that a node should hold, or `None` if the node need not hold the part.
-pub fn expected_part(
-    view: &dyn View,
-    node: NodeId,
-    committed_at: ClusterTime,
-    part_id: PartId,
-) -> ViewResult<Option<ExpectedPartRow>> {
-    read(view, &expected_part_row_key(node, committed_at, part_id))
+    KeyRange::of_kind(prefix::TOMBSTONE).after_id(after).entries(view, limit)
 }
 
 /// A pagination cursor for the parts that a node should hold: the last part of the previous page.
@@ -143,21 +122,16 @@ pub fn expected_parts(
     after: Option<ExpectedPartCursor>,
     limit: usize,
 ) -> ViewResult<Vec<(ExpectedPartCursor, ExpectedPartRow)>> {
-    let mut range = KeyRange::with_prefix(key(prefix::EXPECTED, &[&node.get().to_be_bytes()]));
+    let mut range = KeyRange::of_owner(prefix::EXPECTED, node);
     if let Some(ExpectedPartCursor { committed_at, part_id }) = after {
-        let place = expected_part_row_key(node, committed_at, part_id);
-        range = range.after_in_order(place, order);
+        range = range.after_in_order(expected_part_row_key(node, committed_at, part_id), order);
     }
-    let rows = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter()
-        .map(|(key, value)| {
-            let fault = || ViewFault::Row { prefix: prefix_of(key) };
-            let part_id = PartId::from_key_suffix(key)?;
-            let place = key.len().checked_sub(28).ok_or_else(fault)?;
-            let at = key.get(place..).and_then(<[u8]>::first_chunk::<8>).ok_or_else(fault)?;
-            Ok((ExpectedPartCursor { committed_at: ClusterTime::from_key(*at), part_id }, decode(key, value)?))
-        })
-        .collect()
+    read_entries(view, range, order, limit.min(PAGE_ROWS_MAX), |key| {
+        let part_id = PartId::from_key(key)?;
+        let at = key.split_last_chunk::<20>().and_then(|(start, _)| start.last_chunk());
+        let committed_at = ClusterTime::from_key(*at.ok_or(ViewFault::Row { prefix: prefix_of(key) })?);
+        Ok(ExpectedPartCursor { committed_at, part_id })
+    })
 }
 
 /// The most upload placements that a scan caches, which takes about 4 MiB.
@@ -214,7 +188,7 @@ impl PlacedChunks {
             let fault = || ViewFault::Row { prefix: prefix_of(key) };
             let chunk = key.get(1..).and_then(<[u8]>::first_chunk::<32>).ok_or_else(fault)?;
             let id = ChunkId::from_bytes(*chunk);
-            let nodes = self.placement(view, PartId::from_key_suffix(key)?.upload)?;
+            let nodes = self.placement(view, PartId::from_key(key)?.upload)?;
             if nodes.is_empty() {
                 continue;
             }
@@ -243,8 +217,7 @@ impl PlacedChunks {
             return Ok(Arc::clone(known));
         }
         let row = upload(view, id)?.ok_or(ViewFault::Row { prefix: prefix::CHUNK.byte() })?;
-        let nodes = if matches!(row.state, UploadState::Committed(_)) { row.placement } else { Vec::new() };
-        let nodes: Arc<[NodeId]> = nodes.into();
+        let nodes: Arc<[NodeId]> = Arc::from(if row.is_committed() { row.placement } else { Vec::new() });
         if self.placed.len() >= PLACEMENTS_MAX {
             self.placed.clear();
         }

@@ -19,9 +19,9 @@ use super::manifest::{ChunkEntry, MediaType};
 use crate::base::id::*;
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
+use crate::clinic::scan::{PageResult, RowId, row_readers};
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, next_key, page_by_id, prefix, prefix_of, read, read_entries,
-    row_keys, trailing_id, trailing_node_id,
+    KeyPart, KeyRange, PAGE_ROWS_MAX, ViewResult, next_key, prefix, prefix_of, read_entries, row_keys, trailing_node_id,
 };
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -241,12 +241,21 @@ pub struct PartId {
     pub part: u32,
 }
 
-impl PartId {
+impl KeyPart for PartId {
+    fn key_bytes(self) -> impl AsRef<[u8]> {
+        let mut bytes = [0; 20];
+        bytes[..16].copy_from_slice(self.upload.as_bytes());
+        bytes[16..].copy_from_slice(&self.part.to_be_bytes());
+        bytes
+    }
+}
+
+impl RowId for PartId {
     /// Parses the upload id and part number from the last 20 bytes of a key.
-    fn from_key_suffix(key: &[u8]) -> ViewResult<Self> {
+    fn from_key(key: &[u8]) -> ViewResult<Self> {
         let fault = || ViewFault::Row { prefix: prefix_of(key) };
         let (rest, part) = key.split_last_chunk::<4>().ok_or_else(fault)?;
-        Ok(Self { upload: UploadId::from_bytes(trailing_id(rest)?), part: u32::from_be_bytes(*part) })
+        Ok(Self { upload: UploadId::from_key(rest)?, part: u32::from_be_bytes(*part) })
     }
 }
 
@@ -259,6 +268,8 @@ row_keys! {
     pub fn upload_by_patient_key(patient: PatientId, id: UploadId) = UPLOAD_BY_PATIENT;
     /// Key of a closed upload's row in the index of uploads whose parts wait to be dropped.
     pub fn upload_closed_row_key(id: UploadId) = UPLOAD_CLOSED;
+    pub fn part_key(part_id: PartId) = PART;
+    pub fn receipt_row_key(part_id: PartId, node: NodeId) = RECEIPT;
     pub fn image_row_key(id: ImageId) = IMAGE;
     /// Key of the row that reserves an image's id from the moment its upload is opened.
     pub fn image_reservation_row_key(id: ImageId) = IMAGE_CLAIM;
@@ -272,43 +283,40 @@ row_keys! {
     pub fn document_by_unit_key(unit: UnitId, taken_at: ClusterTime, id: ImageId) = DOCUMENT_BY_UNIT;
 }
 
-pub fn image_counters(view: &dyn View) -> ViewResult<ImageCounters> {
-    Ok(read(view, &image_counters_row_key())?.unwrap_or_default())
-}
-
-/// An upload that is open, committed, or closed and not yet dropped.
-pub fn upload(view: &dyn View, id: UploadId) -> ViewResult<Option<UploadRow>> {
-    read(view, &upload_row_key(id))
+row_readers! {
+    pub fn image_counters() -> ImageCounters = image_counters_row_key, unwrap_or_default;
+    /// An upload that is open, committed, or closed and not yet dropped.
+    pub fn upload(id: UploadId) -> Option<UploadRow> = upload_row_key;
+    pub fn part(part_id: PartId) -> Option<PartRow> = part_key;
+    /// Returns a node's latest receipt for a part. The receipt may be from a directory that has since been lost.
+    pub fn receipt(part_id: PartId, node: NodeId) -> Option<ReceiptRow> = receipt_row_key;
+    /// Returns a committed image. An image has no row while its upload is open.
+    pub fn image(id: ImageId) -> Option<ImageRow> = image_row_key;
+    /// The upload that became this image or may become it.
+    pub fn upload_of_image(id: ImageId) -> Option<UploadId> = image_reservation_row_key;
 }
 
 /// Lists uploads of every state in id order after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]). The committed uploads are
 /// everything that nodes must hold: images, documents and backups.
-pub fn uploads(view: &dyn View, after: Option<UploadId>, limit: usize) -> ViewResult<Vec<(UploadId, UploadRow)>> {
-    let rows = page_by_id(view, prefix::UPLOAD, after.map(|id| *id.as_bytes()), limit)?;
-    rows.into_iter().map(|(id, key, value)| Ok((UploadId::from_bytes(id), decode(&key, &value)?))).collect()
+pub fn uploads(view: &dyn View, after: Option<UploadId>, limit: usize) -> PageResult<UploadId, UploadRow> {
+    KeyRange::of_kind(prefix::UPLOAD).after_id(after).entries(view, limit)
 }
 
 /// Open uploads by the end of their leases, the earliest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn open_uploads(view: &dyn View, limit: usize) -> ViewResult<Vec<(UploadId, UploadRow)>> {
-    let range = KeyRange::of_kind(prefix::UPLOAD_LEASE);
-    rows_by_index(view, &range, Order::Ascending, limit, upload)
+pub fn open_uploads(view: &dyn View, limit: usize) -> PageResult<UploadId, UploadRow> {
+    KeyRange::of_kind(prefix::UPLOAD_LEASE).indexed_rows(view, Order::Ascending, limit, upload)
 }
 
 /// Lists open uploads whose lease has expired at `at`, earliest expiry first, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn expired_uploads(view: &dyn View, at: ClusterTime, limit: usize) -> ViewResult<Vec<(UploadId, UploadRow)>> {
+pub fn expired_uploads(view: &dyn View, at: ClusterTime, limit: usize) -> PageResult<UploadId, UploadRow> {
     let next = ClusterTime::saturating_from_millis(at.millis().saturating_add(1));
     let range = KeyRange::of_kind(prefix::UPLOAD_LEASE).before(upload_lease_row_key(next, UploadId::default()));
-    rows_by_index(view, &range, Order::Ascending, limit, upload)
+    range.indexed_rows(view, Order::Ascending, limit, upload)
 }
 
 /// Open uploads of a patient in order of their id, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn open_uploads_of_patient(
-    view: &dyn View,
-    patient: PatientId,
-    limit: usize,
-) -> ViewResult<Vec<(UploadId, UploadRow)>> {
-    let range = KeyRange::with_prefix(key(prefix::UPLOAD_BY_PATIENT, &[patient.as_bytes()]));
-    rows_by_index(view, &range, Order::Ascending, limit, upload)
+pub fn open_uploads_of_patient(view: &dyn View, patient: PatientId, limit: usize) -> PageResult<UploadId, UploadRow> {
+    KeyRange::of_owner(prefix::UPLOAD_BY_PATIENT, patient).indexed_rows(view, Order::Ascending, limit, upload)
 }
 
 /// Whether the patient has an open upload, which may reuse chunks of the patient's other uploads. Deletion of a unit's chunks
@@ -318,55 +326,25 @@ pub fn has_open_upload(view: &dyn View, patient: Option<PatientId>) -> ViewResul
 }
 
 /// Closed uploads whose parts wait to be dropped, in order of their id, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn closed_uploads(view: &dyn View, limit: usize) -> ViewResult<Vec<(UploadId, UploadRow)>> {
-    rows_by_index(view, &KeyRange::of_kind(prefix::UPLOAD_CLOSED), Order::Ascending, limit, upload)
-}
-
-pub fn part_key(part_id: PartId) -> Vec<u8> {
-    key(prefix::PART, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes()])
-}
-
-pub fn part(view: &dyn View, part_id: PartId) -> ViewResult<Option<PartRow>> {
-    read(view, &part_key(part_id))
+pub fn closed_uploads(view: &dyn View, limit: usize) -> PageResult<UploadId, UploadRow> {
+    KeyRange::of_kind(prefix::UPLOAD_CLOSED).indexed_rows(view, Order::Ascending, limit, upload)
 }
 
 /// Lists an upload's stored parts in order after `after`, with the thumbnail last, at most `limit` (and [`PAGE_ROWS_MAX`]). An
 /// image of an allowed size has at most five parts.
 pub fn parts(view: &dyn View, upload: UploadId, after: Option<u32>, limit: usize) -> ViewResult<Vec<(u32, PartRow)>> {
-    let cursor = after.map(|part| part_key(PartId { upload, part }));
-    let range = KeyRange::with_prefix(key(prefix::PART, &[upload.as_bytes()])).after_cursor(cursor);
-    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), |key| Ok(PartId::from_key_suffix(key)?.part))
-}
-
-pub fn receipt_row_key(part_id: PartId, node: NodeId) -> Vec<u8> {
-    key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes(), &node.get().to_be_bytes()])
-}
-
-/// Returns a node's latest receipt for a part. The receipt may be from a directory that has since been lost.
-pub fn receipt(view: &dyn View, part_id: PartId, node: NodeId) -> ViewResult<Option<ReceiptRow>> {
-    read(view, &receipt_row_key(part_id, node))
+    let range = KeyRange::of_owner(prefix::PART, upload).after_id(after);
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), |key| Ok(PartId::from_key(key)?.part))
 }
 
 /// Receipts for a part in order of the nodes' numbers, at most [`PAGE_ROWS_MAX`].
 pub fn receipts(view: &dyn View, part_id: PartId) -> ViewResult<Vec<(NodeId, ReceiptRow)>> {
-    let range = KeyRange::with_prefix(key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes()]));
-    read_entries(view, range, Order::Ascending, PAGE_ROWS_MAX, trailing_node_id)
-}
-
-/// Returns a committed image. An image has no row while its upload is open.
-pub fn image(view: &dyn View, id: ImageId) -> ViewResult<Option<ImageRow>> {
-    read(view, &image_row_key(id))
+    read_entries(view, KeyRange::of_owner(prefix::RECEIPT, part_id), Order::Ascending, PAGE_ROWS_MAX, trailing_node_id)
 }
 
 /// Images in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn images(view: &dyn View, after: Option<ImageId>, limit: usize) -> ViewResult<Vec<(ImageId, ImageRow)>> {
-    let rows = page_by_id(view, prefix::IMAGE, after.map(|id| *id.as_bytes()), limit)?;
-    rows.into_iter().map(|(id, key, value)| Ok((ImageId::from_bytes(id), decode(&key, &value)?))).collect()
-}
-
-/// The upload that became this image or may become it.
-pub fn upload_of_image(view: &dyn View, id: ImageId) -> ViewResult<Option<UploadId>> {
-    read(view, &image_reservation_row_key(id))
+    KeyRange::of_kind(prefix::IMAGE).after_id(after).entries(view, limit)
 }
 
 /// A pagination cursor for a list of images by time: the last image of the previous page.
@@ -439,42 +417,7 @@ fn images_by_time(
         range = KeyRange { from: mark_of(start, nil), to: mark_of(end, nil) };
     }
     if let Some(ImageCursor { at, image }) = after {
-        let place = mark_of(at, image);
-        range = range.after_in_order(place, order);
+        range = range.after_in_order(mark_of(at, image), order);
     }
-    rows_by_index(view, &range, order, limit, image)
-}
-
-/// Scans an index whose keys end with a 16-byte id, and loads the row of each id.
-fn rows_by_index<I: IdFromBytes, T>(
-    view: &dyn View,
-    range: &KeyRange,
-    order: Order,
-    limit: usize,
-    read: impl Fn(&dyn View, I) -> ViewResult<Option<T>>,
-) -> ViewResult<Vec<(I, T)>> {
-    let rows = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter()
-        .map(|(mark, _)| {
-            let id = I::from_id_bytes(trailing_id(mark)?);
-            Ok((id, read(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
-        })
-        .collect()
-}
-
-/// An id type that can be read from the last 16 bytes of an index key.
-trait IdFromBytes: Copy {
-    fn from_id_bytes(bytes: [u8; 16]) -> Self;
-}
-
-impl IdFromBytes for UploadId {
-    fn from_id_bytes(bytes: [u8; 16]) -> Self {
-        Self::from_bytes(bytes)
-    }
-}
-
-impl IdFromBytes for ImageId {
-    fn from_id_bytes(bytes: [u8; 16]) -> Self {
-        Self::from_bytes(bytes)
-    }
+    range.indexed_rows(view, order, limit, image)
 }
