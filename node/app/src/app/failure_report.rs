@@ -20,12 +20,8 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Does nothing if the node lacks its identity, its certificate or a link. Its own log has the cause in any case.
 pub async fn report_start_failure(config: &Config, cause: &Text) {
     let data_dir = DataDir::new(&config.node.data_dir);
-    let platform = Platform::default();
-    let (Ok(identity), Ok(tls)) =
-        (NodeIdentity::load(&data_dir.identity_file()), load_certificates(config, &platform.clock))
-    else {
-        return;
-    };
+    let identity = NodeIdentity::load(&data_dir.identity_file());
+    let (Ok(identity), Ok(tls)) = (identity, load_certificates(config, &Platform::default().clock)) else { return };
     let local_identity = local_identity_of(&identity);
     let channels = PeerChannels::new(tls.client());
     let send_report = async |(node, address): (u64, String)| {

@@ -7,7 +7,7 @@
 //! ```
 //! `upgrade` in the services raises the level, and `tasks` holds the clinic's background work back until then.
 
-use super::listeners::{Handler, node_starting_refusal};
+use super::listeners::{Handler, node_starting_refusal, refuse};
 use plantao_node_ops::upgrade::level::unsupported_format_status;
 use plantao_node_raft::consensus::Consensus;
 use std::sync::Arc;
@@ -31,8 +31,7 @@ pub(super) fn refuse_until_level_supported(consensus: &Consensus, handler: Handl
         if consensus.levels().is_level_served() || !needs_supported_format_level(request.uri().path()) {
             return handler(request);
         }
-        let refusal = unsupported_format_status(&consensus)
-            .unwrap_or_else(|| node_starting_refusal("this node has no data yet".to_owned()));
-        Box::pin(std::future::ready(refusal.into_http()))
+        let no_data = || node_starting_refusal("this node has no data yet".to_owned());
+        refuse(unsupported_format_status(&consensus).unwrap_or_else(no_data))
     })
 }

@@ -2,6 +2,7 @@
 //! Callers keep their connections across the swap. Each port is a task of `tasks`' list, and the node stops if one fails.
 
 use super::budgets::MemoryBudgets;
+use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
 use plantao_node_ops::tasks::{Supervisor, Task, TaskFailures};
@@ -29,32 +30,17 @@ pub(super) struct Listeners {
     peer: Listener,
     budgets: MemoryBudgets,
     servers: Supervisor,
-    task_report: TaskFailures,
-    stopping: CancellationToken,
+    pub(super) task_report: TaskFailures,
+    /// Cancelled when the node stops.
+    pub(super) stopping: CancellationToken,
 }
 
 impl Listeners {
     /// Takes bound ports that have no handler yet. Their servers drain when `stopping` is cancelled, and a server that ends
     /// earlier is recorded in `task_report`.
     pub(super) fn new([public, admin, peer]: [Listener; 3], report: TaskFailures, stopping: CancellationToken) -> Self {
-        Self {
-            public,
-            admin,
-            peer,
-            budgets: MemoryBudgets::new(),
-            servers: Supervisor::new(report.clone(), stopping.clone()),
-            task_report: report,
-            stopping,
-        }
-    }
-
-    pub(super) fn task_report(&self) -> &TaskFailures {
-        &self.task_report
-    }
-
-    /// Returns the token that is cancelled when the node stops.
-    pub(super) fn stop_token(&self) -> &CancellationToken {
-        &self.stopping
+        let servers = Supervisor::new(report.clone(), stopping.clone());
+        Self { public, admin, peer, budgets: MemoryBudgets::new(), servers, task_report: report, stopping }
     }
 
     /// Sets the handler for new requests on a plane's port. Requests in progress finish on the old handler.
@@ -124,21 +110,18 @@ fn with_memory_budget(budgets: &MemoryBudgets, plane: Plane, handler: Handler) -
     let budgets = budgets.clone();
     Arc::new(move |request| match budgets.meter_request(plane, request) {
         Ok(request) => handler(request),
-        Err(refusal) => Box::pin(std::future::ready(refusal.into_http())),
+        Err(refusal) => refuse(refusal),
     })
 }
 
 /// Wraps the services of a plane in a handler.
 pub(super) fn router_handler(router: Router) -> Handler {
-    Arc::new(move |request| {
-        let answer = router.clone().call(request);
-        Box::pin(async move {
-            match answer.await {
-                Ok(response) => response,
-                Err(never) => match never {},
-            }
-        })
-    })
+    Arc::new(move |request| Box::pin(router.clone().call(request).map(|Ok(response)| response)))
+}
+
+/// Returns a handler's response to a request that it refuses.
+pub(super) fn refuse(refusal: Status) -> BoxFuture<'static, Response<Body>> {
+    Box::pin(std::future::ready(refusal.into_http()))
 }
 
 /// The current handler of a listener, if it has one.

@@ -27,7 +27,6 @@ use futures_util::future::BoxFuture;
 use node_core::mark_superseded;
 use plantao_net::system::process::program::StartCheckStatus;
 use plantao_net::time::millis;
-use plantao_net::transport::Network;
 use plantao_node_base::entropy::random;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, MaintenanceOptions};
 use plantao_node_clinic::images::{
@@ -55,8 +54,8 @@ use plantao_node_raft::transport::{
     Acceptor, AcceptorOptions, ConnectionSender, Plane, PlaneLayer, TlsReloader, TunnelTargets, Tunnels,
 };
 use plantao_node_rules::{JournalId, NodeId, rows};
-use plantao_node_store::chunks::ChunkDirectoryOptions;
 use plantao_node_store::chunks::scrub::ScrubOptions;
+use plantao_node_store::chunks::{ChunkDirectoryOptions, ChunkSettings};
 use plantao_node_store::crypto::JournalCipher;
 use plantao_node_store::outbox::OutboxFiles;
 use plantao_node_store::storage::fs::DataDir;
@@ -78,7 +77,7 @@ pub use node_core::{
     NodeCore, check_can_start, decrypt_storage_key, load_certificates, passphrase_cost, read_key_slot_secret,
 };
 pub use platform::{CallerSuppliedStorage, Platform, StorageBackend, log_identity};
-use services::IncomingGatewayConnections;
+use services::GatewayIntake;
 pub use storage::state_owner;
 
 /// How long open requests may take once the node stops.
@@ -171,33 +170,21 @@ impl App {
             config.chunks.simulated_media,
             started,
         );
-        let chunk_maintenance = ChunkMaintenance::new(
-            requests.clone(),
-            core.tls.identity(),
-            images.chunks().clone(),
-            images.peers().clone(),
-            chunk_maintenance_options(config),
-        );
-        let members = MembershipReconciler::new(
-            requests.clone(),
-            chunk_maintenance.clone(),
-            core.tls.identity(),
-            config.members.replace_silent_after,
-        );
-        let (recoverer, recovery_orders) = QuorumRecoverer::new(
-            requests.clone(),
-            core.identity.cluster_name.clone(),
-            core.cluster_identity(),
-            core.channels.clone(),
-        );
+        let identity = core.tls.identity();
+        let chunks = images.chunks().clone();
+        let peers = images.peers().clone();
+        let options = chunk_maintenance_options(&config.chunks);
+        let chunk_maintenance = ChunkMaintenance::new(requests.clone(), identity.clone(), chunks, peers, options);
+        let silent_after = config.members.replace_silent_after;
+        let members =
+            MembershipReconciler::new(requests.clone(), chunk_maintenance.clone(), identity.clone(), silent_after);
+        let cluster_name = core.identity.cluster_name.clone();
+        let channels = core.channels.clone();
+        let (recoverer, recovery_orders) =
+            QuorumRecoverer::new(requests.clone(), cluster_name, core.cluster_identity(), channels);
         let (archive_sender, archive_peers) = build_archive(config, &core, &requests, &images);
-        let drills = Drills::new(
-            config,
-            images.clone(),
-            archive_sender.clone(),
-            archive_peers.clone(),
-            node_actor(&core.tls.identity()),
-        );
+        let drills =
+            Drills::new(config, images.clone(), archive_sender.clone(), archive_peers.clone(), node_actor(&identity));
 
         let (restart, restart_orders) = mpsc::channel(1);
         let mut app = Self {
@@ -330,8 +317,7 @@ impl App {
             self.core.hand_over().await;
             self.stopping.cancel();
             self.health_publisher.end_streams().await;
-            let drained = timeout(DRAIN_TIME_MAX, self.listeners.wait_until_drained()).await;
-            if drained.is_err() {
+            if timeout(DRAIN_TIME_MAX, self.listeners.wait_until_drained()).await.is_err() {
                 warn!("requests were still open; they are cut off");
             }
             self.listeners.abort().await;
@@ -350,7 +336,7 @@ struct OpenPorts {
     request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
     invitations: JoinInvitations,
     tunnels: Tunnels,
-    intake: IncomingGatewayConnections,
+    intake: GatewayIntake,
     listeners: Listeners,
     metrics: Option<MetricsServer>,
 }
@@ -366,9 +352,13 @@ async fn open_ports(
 ) -> anyhow::Result<OpenPorts> {
     let clock = platform.clock.clone();
     let network = &platform.network;
-    let public = bind_port(network, Plane::Public, config.listen.public, tls).await?;
-    let admin = bind_port(network, Plane::Admin, config.listen.admin, tls).await?;
-    let mut peer = bind_port(network, Plane::Peer, config.listen.peer, tls).await?;
+    let bind_port = async |plane: Plane, address: SocketAddr| {
+        let bound = Acceptor::bind_on(network, AcceptorOptions::for_plane(plane, address), tls.server()).await;
+        bound.with_context(|| text!("startup-port-unusable", plane))
+    };
+    let public = bind_port(Plane::Public, config.listen.public).await?;
+    let admin = bind_port(Plane::Admin, config.listen.admin).await?;
+    let mut peer = bind_port(Plane::Peer, config.listen.peer).await?;
     let addresses = ListenAddresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
     let (public_counts, admin_counts): (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
 
@@ -379,27 +369,20 @@ async fn open_ports(
     let (web_app, visitors) = ConnectionSender::new();
     let tunnel_targets = tunnel_targets(&public, &admin, &peer, web_app);
     let layer = PlaneLayer::new(Plane::Peer, tls.server(), clock.clone());
-    let intake = IncomingGatewayConnections { connections: visitors, takes_programs: tunnel_targets.public.is_some() };
+    let intake = GatewayIntake { connections: visitors, takes_programs: tunnel_targets.public.is_some() };
     tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_connections(), layer, tunnel_targets));
 
     let listener =
         |acceptor, plane, counts| Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts);
-    let listeners = Listeners::new(
-        [
-            listener(public, Plane::Public, Arc::clone(&public_counts)),
-            listener(admin, Plane::Admin, Arc::clone(&admin_counts)),
-            listener(peer, Plane::Peer, Arc::default()),
-        ],
-        report,
-        stopping,
-    );
+    let public = listener(public, Plane::Public, Arc::clone(&public_counts));
+    let admin = listener(admin, Plane::Admin, Arc::clone(&admin_counts));
+    let listeners = Listeners::new([public, admin, listener(peer, Plane::Peer, Arc::default())], report, stopping);
 
     let metrics = match config.listen.metrics {
         Some(address) => Some(MetricsServer::bind(address).await?),
         None => None,
     };
-    let server = metrics.clone();
-    tasks.supervise(Task::Scrapes, move || MetricsServer::run(server.clone()));
+    background::supervise(tasks, Task::Scrapes, &metrics, MetricsServer::run);
 
     let request_counts = (public_counts, admin_counts);
     Ok(OpenPorts { addresses, request_counts, invitations, tunnels, intake, listeners, metrics })
@@ -411,12 +394,9 @@ fn build_archive(
     requests: &Requests,
     images: &Images,
 ) -> (ArchiveSender, ArchivePeers) {
-    let archive_peers = ArchivePeers::new(
-        requests.clone(),
-        core.identity.cluster_name.clone(),
-        core.cluster_identity(),
-        core.channels.clone(),
-    );
+    let cluster_name = core.identity.cluster_name.clone();
+    let channels = core.channels.clone();
+    let archive_peers = ArchivePeers::new(requests.clone(), cluster_name, core.cluster_identity(), channels);
     let archive = ArchiverDependencies {
         requests: requests.clone(),
         identity: Arc::clone(&core.identity),
@@ -431,6 +411,8 @@ fn build_archive(
 
 async fn open_request_layer(config: &Config, platform: &Platform, core: &NodeCore) -> anyhow::Result<Requests> {
     let journal = open_journal(config, core)?;
+    let observer = platform.storage.chunk_observer();
+    let outbox_files = OutboxFiles::new(core.data.outbox_dir(), config.outbox.mirror.clone(), observer);
     let requests = Requests::new(RequestsDependencies {
         node: core.identity.node,
         consensus: core.consensus.clone(),
@@ -442,10 +424,7 @@ async fn open_request_layer(config: &Config, platform: &Platform, core: &NodeCor
         entropy: core.entropy.clone(),
         requests_max: config.limits.requests_max,
         treats_within: config.people.treats_within,
-        outbox: Outbox::new(
-            config.outbox.clone(),
-            OutboxFiles::new(core.data.outbox_dir(), config.outbox.mirror.clone(), platform.storage.chunk_observer()),
-        ),
+        outbox: Outbox::new(config.outbox.clone(), outbox_files),
     });
     requests.install_keys().context(Phrase("startup-keys-unreadable"))?;
     // The outbox is loaded before any call is served, so that reception sees the provisional work that it entered. After a
@@ -463,12 +442,9 @@ async fn open_images(
     core: &NodeCore,
     requests: &Requests,
 ) -> (Images, DirectoryRegistration) {
-    let bandwidth = BandwidthLimiter::new(
-        config.links.caps.clone(),
-        config.links.zone.clone(),
-        platform.clock.clone(),
-        core.consensus.clone(),
-    );
+    let caps = config.links.caps.clone();
+    let zone = config.links.zone.clone();
+    let bandwidth = BandwidthLimiter::new(caps, zone, platform.clock.clone(), core.consensus.clone());
     let registration = DirectoryRegistration {
         requests: requests.clone(),
         identity: core.tls.identity(),
@@ -493,40 +469,23 @@ async fn open_images(
     (images, registration)
 }
 
-fn chunk_maintenance_options(config: &Config) -> MaintenanceOptions {
+fn chunk_maintenance_options(chunks: &ChunkSettings) -> MaintenanceOptions {
     MaintenanceOptions {
-        scrub: ScrubOptions {
-            bytes_per_second: config.chunks.scrub_bytes_per_second,
-            interval: config.chunks.scrub_interval,
-        },
-        compare_interval: config.chunks.compare_interval,
-        delete_after: config.chunks.delete_after,
-        orphan_after: config.chunks.orphan_after,
-        backup_free_bytes_min: config.chunks.backup_free_bytes_min(),
+        scrub: ScrubOptions { bytes_per_second: chunks.scrub_bytes_per_second, interval: chunks.scrub_interval },
+        compare_interval: chunks.compare_interval,
+        delete_after: chunks.delete_after,
+        orphan_after: chunks.orphan_after,
+        backup_free_bytes_min: chunks.backup_free_bytes_min(),
     }
-}
-
-async fn bind_port(
-    network: &Network,
-    plane: Plane,
-    address: SocketAddr,
-    tls: &Arc<TlsReloader>,
-) -> anyhow::Result<Acceptor> {
-    Acceptor::bind_on(network, AcceptorOptions::for_plane(plane, address), tls.server())
-        .await
-        .with_context(|| text!("startup-port-unusable", plane))
 }
 
 /// Selects the ports that tunnels may reach. A tunnel must not expose a port that the operator has bound to loopback.
 fn tunnel_targets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor, web_app: ConnectionSender) -> TunnelTargets {
     let is_local = |port: &Acceptor| port.local_addr().ip().is_loopback();
     let sender_for = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.connection_sender());
-    TunnelTargets {
-        public: sender_for(public),
-        admin: sender_for(admin),
-        peer: peer.connection_sender(),
-        web_app: Some(web_app),
-    }
+    let public = sender_for(public);
+    let admin = sender_for(admin);
+    TunnelTargets { public, admin, peer: peer.connection_sender(), web_app: Some(web_app) }
 }
 
 fn open_journal(config: &Config, core: &NodeCore) -> anyhow::Result<Journal> {

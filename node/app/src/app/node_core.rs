@@ -11,6 +11,7 @@ use plantao_net::system::key_store::KeyFolder;
 use plantao_net::transport::{CredentialsPaths, TlsVersions};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_base::work::blocking;
 use plantao_node_clinic::state_machine::ClinicRules;
 use plantao_node_ops::keys::RootKeySlots;
 use plantao_node_ops::maintenance::{dns_cache, time_floor};
@@ -29,13 +30,13 @@ use plantao_node_store::crypto::{
 use plantao_node_store::storage::directory_lock::DirectoryLock;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::log::RaftLog;
-use plantao_node_store::storage::metadata::identity::{IdentityError, NodeIdentity};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::metadata::level::{FormatLevels, LevelError};
 use plantao_node_store::storage::metadata::recovery_markers;
 use plantao_node_store::storage::metadata::recovery_markers::MarkerError;
 use plantao_node_store::storage::snapshot::SnapshotStore;
 use plantao_node_store::storage::state::{EngineKind, StateStore};
-use plantao_text::{Phrase, code, text};
+use plantao_text::{Phrase, Text, code, text};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -83,10 +84,7 @@ pub fn read_key_slot_secret(config: &Config, source: &SlotSource) -> anyhow::Res
     let credentials = std::env::var_os("CREDENTIALS_DIRECTORY");
     let rules =
         SecretLocationRules { data_dir: &config.node.data_dir, credentials_dir: credentials.as_deref().map(Path::new) };
-    source.read(rules).map_err(|error| {
-        let help = error.help();
-        anyhow::Error::new(error).context(text!("server-key-cannot-used", help))
-    })
+    source.read(rules).map_err(|error| explained(text!("server-key-cannot-used", help = error.help()), error))
 }
 
 /// Returns the configured cost of deriving a key from a passphrase.
@@ -102,27 +100,17 @@ pub fn passphrase_cost(config: &Config) -> anyhow::Result<PassphraseCost> {
 /// # Errors
 /// A file is missing, readable by others, or invalid.
 pub fn load_certificates(config: &Config, clock: &SharedClock) -> anyhow::Result<Arc<TlsReloader>> {
-    let paths = CredentialsPaths {
-        certificate: config.tls.certificate.clone(),
-        key: config.tls.key.clone(),
-        roots: config.tls.roots.clone(),
-    };
+    let tls = &config.tls;
+    let paths =
+        CredentialsPaths { certificate: tls.certificate.clone(), key: tls.key.clone(), roots: tls.roots.clone() };
     let confirmed_time = time_floor::load_time_floor(&DataDir::new(&config.node.data_dir));
-    TlsReloader::start_with_time_floor(
-        confirmed_time,
-        paths,
-        config.tls.revoked_file(),
-        TlsVersions::Only13,
-        clock.clone(),
-    )
-    .context(Phrase("server-certificates-cannot-used"))
+    TlsReloader::start_with_time_floor(confirmed_time, paths, tls.revoked_file(), TlsVersions::Only13, clock.clone())
+        .context(Phrase("server-certificates-cannot-used"))
 }
 
 fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
-    NodeIdentity::load(&data.identity_file()).map_err(|error: IdentityError| {
-        let help = error.help();
-        anyhow::Error::new(error).context(text!("startup-no-node", data = data.root(), help))
-    })
+    NodeIdentity::load(&data.identity_file())
+        .map_err(|error| explained(text!("startup-no-node", data = data.root(), help = error.help()), error))
 }
 
 /// Locks the directory, and checks that it may run with this certificate.
@@ -152,15 +140,12 @@ pub(super) fn local_identity_of(identity: &NodeIdentity) -> LocalIdentity {
 /// # Errors
 /// The slot is missing or damaged, or the secret is wrong.
 pub fn decrypt_storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> anyhow::Result<StorageKey> {
-    let loaded = KeySlotFile::new(&data.slots_dir(), "storage").load().map_err(|error| {
-        let help = error.help();
-        anyhow::Error::new(error).context(text!("server-storage-key-slot-cannot-read", help))
-    })?;
+    let loaded = KeySlotFile::new(&data.slots_dir(), "storage")
+        .load()
+        .map_err(|error| explained(text!("server-storage-key-slot-cannot-read", help = error.help()), error))?;
     let secret = read_key_slot_secret(config, &config.slots.storage)?;
-    loaded.slot.unwrap_storage_key(identity.cluster, identity.node, &secret).map_err(|error| {
-        let help = error.help();
-        anyhow::Error::new(error).context(text!("server-storage-key-slot-cannot-decrypted", help))
-    })
+    let key = loaded.slot.unwrap_storage_key(identity.cluster, identity.node, &secret);
+    key.map_err(|error| explained(text!("server-storage-key-slot-cannot-decrypted", help = error.help()), error))
 }
 
 /// Decrypts the root key, or returns `None` if the node has no root slot.
@@ -170,10 +155,8 @@ fn decrypt_root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret
         return Ok(None);
     }
     let loaded = file.load().context(Phrase("startup-root-slot-unreadable"))?;
-    loaded.slot.unwrap_root_key(identity.cluster, identity.node, secret).map(Some).map_err(|error| {
-        let help = error.help();
-        anyhow::Error::new(error).context(text!("startup-root-slot-undecrypted", help))
-    })
+    let key = loaded.slot.unwrap_root_key(identity.cluster, identity.node, secret);
+    key.map(Some).map_err(|error| explained(text!("startup-root-slot-undecrypted", help = error.help()), error))
 }
 
 /// Runs the startup steps that need neither a port nor the directory's lock, so the check works while the node is running.
@@ -236,10 +219,8 @@ impl NodeCore {
             Arc::new(FormatLevels::for_directory(config.upgrade.level_max, data_dir.identity_file(), identity.clone()));
         levels.check_marked_level().map_err(format_level_startup_error)?;
         let storage = decrypt_storage_key(config, &data_dir, &identity)?;
-        let cipher = Arc::new(
-            StorageCipher::new(storage, identity.cluster, identity.node, &*entropy)
-                .with_format_levels(Arc::clone(&levels)),
-        );
+        let cipher = StorageCipher::new(storage, identity.cluster, identity.node, &*entropy);
+        let cipher = Arc::new(cipher.with_format_levels(Arc::clone(&levels)));
         let location =
             StorageLocation { backend, data: data_dir.clone(), identity: identity.clone(), cipher: cipher.clone() };
         let OpenedStorage { snapshots, state, log, level, verification } =
@@ -256,6 +237,8 @@ impl NodeCore {
         dns_cache::load_cache(&data_dir.resolved_names_file());
         announce_start(&data_dir, &state, &log, local_identity, levels.newest_level(), &rollback_detector, &channels)
             .await?;
+        let detector = rollback_detector.clone();
+        let network = PeerNetwork::new(local_identity, channels.clone(), clocks.clone(), pacer.clone(), detector);
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(ConsensusParts {
             state_machine: &ClinicRules,
@@ -265,17 +248,11 @@ impl NodeCore {
             priority: if preferred { ElectionPriority::Preferred } else { ElectionPriority::LastResort },
             snapshot_entries: config.raft.snapshot_entries,
             clock: clock.clone(),
-            clocks: clocks.clone(),
+            clocks,
             skew_max: config.raft.clock_skew_max,
             disk_space: DiskSpaceTable::default(),
             log: LogStore::new(log.clone()).with_pacer(pacer.clone()).with_commit_index_visible(verification.is_none()),
-            network: PeerNetwork::new(
-                local_identity,
-                channels.clone(),
-                clocks,
-                pacer.clone(),
-                rollback_detector.clone(),
-            ),
+            network,
             pacer,
             rollback_detector,
             store: Arc::clone(&state),
@@ -337,7 +314,7 @@ impl NodeCore {
         Box::pin(async move {
             self.consensus.shutdown().await;
             let state = Arc::clone(&self.state);
-            match plantao_node_base::work::blocking(move || state.checkpoint()).await {
+            match blocking(move || state.checkpoint()).await {
                 Ok(Ok(meta)) => info!(applied = meta.applied.map_or(0, |id| id.index), "the state is flushed"),
                 Ok(Err(error)) => warn!(%error, "the state is not flushed; the log replays it"),
                 Err(_) => warn!("flushing the state was cut off; the log replays it"),
@@ -374,6 +351,11 @@ fn unseal_keyring(
     Ok(Some(Arc::new(slots)))
 }
 
+/// Puts `message` in front of its cause.
+fn explained(message: Text, cause: impl Into<anyhow::Error>) -> anyhow::Error {
+    cause.into().context(message)
+}
+
 /// Adds to a startup error its code and the remedy.
 fn startup_error(code: u32, error: impl Into<anyhow::Error>) -> anyhow::Error {
     error.into().context(text!("startup-refused", code, remedy = code::remedy(code)))
@@ -408,9 +390,7 @@ async fn open_rollback_detector(
     let log = log.clone();
     let applied = state.meta().applied;
     let entropy = entropy.clone();
-    let opening = plantao_node_base::work::blocking(move || {
-        RollbackDetector::open(&data, &identity, &address, &log, applied, &*entropy)
-    });
+    let opening = blocking(move || RollbackDetector::open(&data, &identity, &address, &log, applied, &*entropy));
     opening.await.context(Phrase("startup-count-interrupted"))?.context(Phrase("startup-count-unwritable"))
 }
 
@@ -420,7 +400,7 @@ async fn announce_start(
     data: &DataDir,
     state: &Arc<dyn StateStore>,
     log: &RaftLog,
-    local_identity: LocalIdentity,
+    identity: LocalIdentity,
     newest_level: u32,
     rollback_detector: &RollbackDetector,
     channels: &PeerChannels,
@@ -432,18 +412,8 @@ async fn announce_start(
         unapplied.as_ref().or(applied_membership.as_ref()).map(|membership| membership.voters()).unwrap_or_default();
     let members = applied_membership.into_iter().chain(unapplied).flat_map(|membership| membership.members);
     let addresses: BTreeMap<u64, String> = members.map(|member| (member.id, member.member.peer_address)).collect();
-    let members = Vec::from_iter(addresses);
-    let digest_comparer = &DigestComparer::new(local_identity.node, &ClinicRules, state);
-    let announcement = HelloAnnouncer {
-        members: &members,
-        identity: local_identity,
-        newest_level,
-        rollback_detector,
-        digest_comparer,
-        channels,
-    };
-    match announcement.announce_start(&voters).await {
-        Some(newer) => Err(mark_superseded(data, newer)),
-        None => Ok(()),
-    }
+    let members = &Vec::from_iter(addresses);
+    let digest_comparer = &DigestComparer::new(identity.node, &ClinicRules, state);
+    let announcer = HelloAnnouncer { members, identity, newest_level, rollback_detector, digest_comparer, channels };
+    announcer.announce_start(&voters).await.map_or(Ok(()), |newer| Err(mark_superseded(data, newer)))
 }

@@ -91,12 +91,9 @@ impl StorageBackend {
         identity: &NodeIdentity,
         cipher: Arc<StorageCipher>,
     ) -> anyhow::Result<()> {
-        match self {
-            Self::Disk | Self::Engines(_) => {
-                let wal = Wal::create(data, log_identity(identity), cipher, WalOptions::default());
-                drop(wal.context(Phrase("startup-log-not-created"))?);
-            }
-            Self::Foreign(_) => {}
+        if let Self::Disk | Self::Engines(_) = self {
+            let wal = Wal::create(data, log_identity(identity), cipher, WalOptions::default());
+            drop(wal.context(Phrase("startup-log-not-created"))?);
         }
         Ok(())
     }
@@ -108,14 +105,11 @@ impl StorageBackend {
         local_identity: &NodeIdentity,
         cipher: &Arc<StorageCipher>,
     ) -> anyhow::Result<RaftLog> {
-        match self {
-            Self::Disk | Self::Engines(_) => {
-                Wal::open(data, log_identity(local_identity), cipher.clone(), WalOptions::default())
-                    .map(RaftLog::Wal)
-                    .context(Phrase("startup-log-untrusted"))
-            }
-            Self::Foreign(store) => Ok(RaftLog::External(store.log())),
+        if let Self::Foreign(store) = self {
+            return Ok(RaftLog::External(store.log()));
         }
+        let wal = Wal::open(data, log_identity(local_identity), cipher.clone(), WalOptions::default());
+        wal.map(RaftLog::Wal).context(Phrase("startup-log-untrusted"))
     }
 
     /// Returns the observer of changes to chunk files, if there is one.

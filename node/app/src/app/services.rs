@@ -1,14 +1,16 @@
 //! Puts the services behind the three ports, and starts the tasks that they rely on.
 
-use super::App;
+use super::archive_socket::serve_archive_socket;
+use super::background::supervise;
 use super::format_level::refuse_until_level_supported;
 use super::forwarding::{
     ForwardedRequests, RequestForwarder, find_target_while_disk_is_bad, forward_while_disk_is_bad,
 };
 use super::listeners::router_handler as services_of;
+use super::{App, NodeCore};
 use crate::config::Config;
 use anyhow::Context;
-use plantao_net::transport::Stream;
+use plantao_net::transport::{MESSAGE_BYTES_MAX, Stream};
 use plantao_node_clinic::computers::repositories::Repositories;
 use plantao_node_clinic::computers::repositories::service::RepositoryServices;
 use plantao_node_clinic::grpc::PublicServices;
@@ -60,12 +62,13 @@ use plantao_proto::rpc::{Router, admin, peer, public};
 use plantao_text::Phrase;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
+use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
 
 /// The connections that arrive from the gateway through tunnels.
-pub(super) struct IncomingGatewayConnections {
+pub(super) struct GatewayIntake {
     pub(super) connections: mpsc::Receiver<Stream>,
     pub(super) takes_programs: bool,
 }
@@ -77,32 +80,38 @@ impl App {
         health: HealthReporter,
         recoverer: QuorumRecoverer,
         invitations: JoinInvitations,
-        intake: IncomingGatewayConnections,
+        intake: GatewayIntake,
         started: std::time::Instant,
     ) -> anyhow::Result<()> {
         let leases = CertificateLeases::new(self.requests.clone(), Arc::clone(&self.core.tls));
         leases.load_leases_into_tls(None).context(Phrase("startup-leases-unreadable"))?;
         self.tasks.supervise(Task::Leases, move || leases.clone().run());
-        let join = JoinServer::new(
-            self.peer_authorizer(),
-            self.requests.clone(),
-            self.core.forwarder.clone(),
-            Arc::clone(&self.core.identity),
-            invitations,
-        );
-        let outages = OutageTracker::new(
-            self.requests.clone(),
-            self.core.tls.identity(),
-            self.core.data.last_confirmed_read_time_file(),
-        );
+        let requests = || self.requests.clone();
+        let core = &self.core;
+        let forwarder = core.forwarder.clone();
+        let node = Arc::clone(&core.identity);
+        let join = JoinServer::new(self.peer_authorizer(), requests(), forwarder, node, invitations);
+        let outages = OutageTracker::new(requests(), core.tls.identity(), core.data.last_confirmed_read_time_file());
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
         let web_apps = WebAppMonitor::load(self.core.data.expected_web_apps_file(), config.notices.page_silence);
-        let gateway = self.start_gateway(intake, outages.clone(), web_apps.clone());
+        let gateway = self.start_gateway(intake, &outages, &web_apps);
         let survey = ServerSurvey::new(CheckedSettings::new(config, self.addresses.peer), self.core.consensus.clone());
         let claims =
             self.start_health_claims(config, outages.clone(), web_apps.clone(), gateway.clone(), survey.clone());
         let locks = self.start_server_locks(config, outages.clone(), web_apps.clone());
-        let components = self.node_components(started, web_apps, gateway.clone(), locks.clone(), claims);
+        let components = NodeComponents {
+            node: Arc::clone(&self.core.identity),
+            engine: self.core.engine,
+            started_at: started,
+            certificate: self.core.tls.status(),
+            tasks: self.report.clone(),
+            archiver: self.archive_sender.archiver().clone(),
+            snapshots: Arc::clone(&self.core.snapshots),
+            web_apps,
+            claims,
+            gateway: gateway.clone(),
+            locks: locks.clone(),
+        };
         let findings = Findings::new(FindingParts {
             requests: self.requests.clone(),
             components: components.clone(),
@@ -114,37 +123,26 @@ impl App {
         let todo = self.build_todo(config, &components, findings, outages.clone());
         let notices = self.serve_admin(recoverer, join.clone(), certificates.clone(), todo, config, components)?;
         let public = self.serve_public(config, health, &notices, certificates, gateway)?;
-        let parts = (
-            self.core.consensus.clone(),
-            outages.clone(),
-            Arc::clone(&self.core.tls),
-            self.core.data.time_floor_file(),
-        );
-        self.tasks.supervise(Task::TimeFloor, move || {
-            let (consensus, outages, tls, file) = parts.clone();
+        let core = &self.core;
+        let parts = (core.consensus.clone(), outages.clone(), Arc::clone(&core.tls), core.data.time_floor_file());
+        supervise(&mut self.tasks, Task::TimeFloor, &parts, |(consensus, outages, tls, file)| {
             time_floor::save_continuously(consensus, outages, tls, file)
         });
         let requests = self.requests.clone();
-        let identity = self.core.tls.identity();
+        let identity = core.tls.identity();
         self.tasks.supervise(Task::TimeOfDay, move || time_of_day::run(requests.clone(), identity.clone()));
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
-        let collector = notices.todo.collector.clone();
-        self.tasks.supervise(Task::Notices, move || notices.clone().run());
-        self.serve_peer(public, join, locks, collector);
+        supervise(&mut self.tasks, Task::Notices, &notices, Notices::run);
+        self.serve_peer(public, join, locks, notices.todo.collector.clone());
         Ok(())
     }
 
-    fn start_gateway(
-        &mut self,
-        intake: IncomingGatewayConnections,
-        outages: OutageTracker,
-        web_apps: WebAppMonitor,
-    ) -> Gateway {
+    fn start_gateway(&mut self, intake: GatewayIntake, outages: &OutageTracker, apps: &WebAppMonitor) -> Gateway {
         let gateway = Gateway::new(GatewayParts {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
-            outages,
-            web_apps,
+            outages: outages.clone(),
+            web_apps: apps.clone(),
             tunnels: self.core.channels.tunnels().clone(),
             admissions: self.core.tls.server().admissions().clone(),
             is_unit: self.core.identity.keyed,
@@ -154,8 +152,7 @@ impl App {
         });
         // A simulated node has no web app and no host name.
         if !plantao_net::system::work::is_blocking_work_inline() {
-            let gateway = gateway.clone();
-            self.tasks.supervise(Task::Gateway, move || gateway.clone().run());
+            supervise(&mut self.tasks, Task::Gateway, &gateway, Gateway::run);
         }
         gateway
     }
@@ -180,9 +177,8 @@ impl App {
         self.locks = Some(locks.clone());
         // A simulated node has no key store.
         if !plantao_net::system::work::is_blocking_work_inline() {
-            let (others, own) = (locks.clone(), locks.clone());
-            self.tasks.supervise(Task::UnlockServer, move || others.clone().run_unlock_server());
-            self.tasks.supervise(Task::OwnLock, move || own.clone().maintain_own_lock());
+            supervise(&mut self.tasks, Task::UnlockServer, &locks, ServerLocks::run_unlock_server);
+            supervise(&mut self.tasks, Task::OwnLock, &locks, ServerLocks::maintain_own_lock);
         }
         locks
     }
@@ -210,34 +206,10 @@ impl App {
         });
         // Nobody reads the claims of a simulated node.
         if !plantao_net::system::work::is_blocking_work_inline() {
-            let claims = claims.clone();
-            self.tasks.supervise(Task::Claims, move || claims.clone().run());
+            supervise(&mut self.tasks, Task::Claims, &claims, Claims::run);
             self.tasks.supervise(Task::Survey, move || survey.clone().run());
         }
         claims
-    }
-
-    fn node_components(
-        &self,
-        started: std::time::Instant,
-        web_apps: WebAppMonitor,
-        gateway: Gateway,
-        locks: ServerLocks,
-        claims: Claims,
-    ) -> NodeComponents {
-        NodeComponents {
-            node: Arc::clone(&self.core.identity),
-            engine: self.core.engine,
-            started_at: started,
-            certificate: self.core.tls.status(),
-            tasks: self.report.clone(),
-            archiver: self.archive_sender.archiver().clone(),
-            snapshots: Arc::clone(&self.core.snapshots),
-            web_apps,
-            claims,
-            gateway,
-            locks,
-        }
     }
 
     /// Serves the public port, and returns its services, so that the peer port can serve forwarded client requests too.
@@ -265,66 +237,57 @@ impl App {
         let repositories = Repositories::new(self.images.clone(), config.chunks.backup_free_bytes_min());
         let mut reflection = Routes::builder();
         add_reflection(&mut reflection, &[plantao_proto::PUBLIC_DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET])?;
-        let limit = plantao_net::transport::MESSAGE_BYTES_MAX;
-        let routes = Router::new(
-            reflection.routes().add_service(HealthServer::new(HealthService::from_health_reporter(health))),
-        )
-        .with(public::page(certificates))
-        .with(public::browser(gateway.clone()))
-        .with(public::lock(notices.locks.clone()))
-        .with(public::people(services.clone()))
-        .with(public::session(services.clone()))
-        .with(public::directory(services.clone()))
-        .with(public::patient(services.clone()))
-        .with(public::agenda(services.clone()))
-        .with(public::record(services.clone()))
-        .with(public::consent(services.clone()))
-        .with(public::file(services.clone()))
-        .with(public::audit(services.clone()))
-        .with(public::history(services.clone()))
-        .with(public::import(services.clone()))
-        .with(public::batch(services.clone()))
-        .with(public::program(services.clone()))
-        .with(public::privacy(PrivacyServices { clinic: services.clone() }))
-        .with(public::oversight(PrivacyOfficerServices::new(services.clone(), notices.zone.clone())))
-        .with(public::computer(computers))
-        .with(public::repository(RepositoryServices { repositories }))
-        .with(public::image(ImageServices::new(self.images.clone())).request_bytes_max(limit))
-        .with(public::outbox(pending::service::OutboxServices::new(self.images.clone())).request_bytes_max(limit))
-        .with(public::change(services));
+        let limit = MESSAGE_BYTES_MAX;
+        let health = HealthServer::new(HealthService::from_health_reporter(health));
+        let routes = Router::new(reflection.routes().add_service(health))
+            .with(public::page(certificates))
+            .with(public::browser(gateway.clone()))
+            .with(public::lock(notices.locks.clone()))
+            .with(public::people(services.clone()))
+            .with(public::session(services.clone()))
+            .with(public::directory(services.clone()))
+            .with(public::patient(services.clone()))
+            .with(public::agenda(services.clone()))
+            .with(public::record(services.clone()))
+            .with(public::consent(services.clone()))
+            .with(public::file(services.clone()))
+            .with(public::audit(services.clone()))
+            .with(public::history(services.clone()))
+            .with(public::import(services.clone()))
+            .with(public::batch(services.clone()))
+            .with(public::program(services.clone()))
+            .with(public::privacy(PrivacyServices { clinic: services.clone() }))
+            .with(public::oversight(PrivacyOfficerServices::new(services.clone(), notices.zone.clone())))
+            .with(public::computer(computers))
+            .with(public::repository(RepositoryServices { repositories }))
+            .with(public::image(ImageServices::new(self.images.clone())).request_bytes_max(limit))
+            .with(public::outbox(pending::service::OutboxServices::new(self.images.clone())).request_bytes_max(limit))
+            .with(public::change(services));
         let local_condition = ConditionServices { web_apps: Some(notices.web_apps.clone()), ..condition.clone() };
-        let local = services_of(
-            routes
-                .clone()
-                .with(public::condition(local_condition))
-                .with(public::page_process(notices.todo.collector.processes.clone()))
-                .with(public::door_page(gateway)),
-        );
+        let local = routes
+            .clone()
+            .with(public::condition(local_condition))
+            .with(public::page_process(notices.todo.collector.processes.clone()))
+            .with(public::door_page(gateway));
         let forwarder = self.start_request_forwarder();
-        let local = refuse_until_level_supported(&self.core.consensus, local);
-        self.listeners
-            .set_handler(Plane::Public, forward_while_disk_is_bad(local, self.core.consensus.clone(), forwarder));
+        let local = refuse_until_level_supported(&self.core.consensus, services_of(local));
+        let handler = forward_while_disk_is_bad(local, self.core.consensus.clone(), forwarder);
+        self.listeners.set_handler(Plane::Public, handler);
         Ok(routes.with(public::condition(condition)))
     }
 
     /// Returns the forwarder that sends client requests to another node while this node's disk is faulty.
     fn start_request_forwarder(&mut self) -> RequestForwarder {
-        let local_identity = self.core.cluster_identity();
-        let channels = self.core.channels.clone();
+        let core = &self.core;
         let (target_sender, target) = watch::channel(None);
         // Other nodes refuse requests forwarded by a node without the root key.
         if self.core.identity.keyed {
-            let (consensus, channels) = (self.core.consensus.clone(), channels.clone());
-            self.tasks.supervise(Task::ForwardTarget, move || {
-                find_target_while_disk_is_bad(
-                    consensus.clone(),
-                    local_identity,
-                    channels.clone(),
-                    target_sender.clone(),
-                )
+            let parts = (core.consensus.clone(), core.cluster_identity(), core.channels.clone(), target_sender);
+            supervise(&mut self.tasks, Task::ForwardTarget, &parts, |(consensus, local_identity, channels, target)| {
+                find_target_while_disk_is_bad(consensus, local_identity, channels, target)
             });
         }
-        RequestForwarder::new(local_identity, channels, target, self.core.state.verification())
+        RequestForwarder::new(core, target)
     }
 
     fn serve_admin(
@@ -353,23 +316,17 @@ impl App {
             after: config.notices.after,
             file: self.core.data.incident_file(),
         };
-        let members = MembersServices::new(
-            self.requests.clone(),
-            self.members.clone(),
-            components.clone(),
-            self.core.entropy.clone(),
-        );
-        let leadership = LeadershipServices::new(
-            self.requests.clone(),
-            self.forced_election.clone(),
-            self.members.clone(),
-            components.claims.clone(),
-        );
-        let upgrades = Upgrades::new(self.requests.clone(), self.core.cluster_identity(), self.core.channels.clone());
+        let requests = || self.requests.clone();
+        let entropy = || self.core.entropy.clone();
+        let members = MembersServices::new(requests(), self.members.clone(), components.clone(), entropy());
+        let author = self.forced_election.clone();
+        let claims = components.claims.clone();
+        let leadership = LeadershipServices::new(requests(), author, self.members.clone(), claims);
+        let upgrades = Upgrades::new(requests(), self.core.cluster_identity(), self.core.channels.clone());
         let raising = upgrades.clone();
         let node = node_actor(&self.core.tls.identity());
         self.tasks.supervise(Task::Upgrade, move || raising.clone().raise_to_minimum_level(node));
-        let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, components.node.clone());
+        let upgrades = UpgradeServices::new(requests(), upgrades, components.node.clone());
         let quorum = QuorumServices::new(self.requests.clone(), recoverer);
         let archive = ArchiveServices::new(
             self.requests.clone(),
@@ -382,12 +339,10 @@ impl App {
         let local =
             archive.clone().for_backup_service(&self.core.tls.identity(), notices.todo.protection.disk().clone());
         let (socket, stopping) = (config.archive.socket.clone(), self.stopping.clone());
-        self.tasks.supervise(Task::ArchiveSocket, move || {
-            super::archive_socket::serve_archive_socket(socket.clone(), local.clone(), stopping.clone())
-        });
+        let serve_socket = move || serve_archive_socket(socket.clone(), local.clone(), stopping.clone());
+        self.tasks.supervise(Task::ArchiveSocket, serve_socket);
         let outbox = OutboxServices::new(self.requests.clone(), components.node.clone());
-        let proofs =
-            ProofServices::new(self.requests.clone(), components.node, self.core.entropy.clone(), self.new_prover());
+        let proofs = ProofServices::new(requests(), components.node, entropy(), self.new_prover());
         let mut reflection = Routes::builder();
         add_reflection(&mut reflection, &[plantao_proto::ADMIN_DESCRIPTORS])?;
         let routes = Router::new(reflection.routes())
@@ -420,25 +375,17 @@ impl App {
         findings: Findings,
         outages: OutageTracker,
     ) -> TodoList {
-        let collector = FindingsCollector {
-            local_identity: self.core.cluster_identity(),
-            authorizer: self.peer_authorizer(),
-            channels: self.core.channels.clone(),
-            findings,
-            processes: ProcessControl::new(
-                self.requests.clone(),
-                components.web_apps.clone(),
-                self.restart.clone(),
-                self.web_settings.subscribe(),
-            ),
-        };
+        let requests = self.requests.clone();
+        let web_apps = components.web_apps.clone();
+        let processes = ProcessControl::new(requests, web_apps, self.restart.clone(), self.web_settings.subscribe());
+        let local_identity = self.core.cluster_identity();
+        let channels = self.core.channels.clone();
+        let collector =
+            FindingsCollector { local_identity, authorizer: self.peer_authorizer(), channels, findings, processes };
         let protection = Protection::new(self.requests.clone(), components.clone(), self.new_prover());
         let (requests, zone) = (self.requests.clone(), config.links.zone.clone());
-        let todo = TodoList::new(
-            protection,
-            collector,
-            Deadlines { requests, outages, locks: components.locks.clone(), zone },
-        );
+        let deadlines = Deadlines { requests, outages, locks: components.locks.clone(), zone };
+        let todo = TodoList::new(protection, collector, deadlines);
         if let Some(metrics) = &self.metrics {
             let todo = todo.clone();
             metrics.add_cluster_metrics(Box::new(move || Box::pin(todo.clone().render_cluster_metrics())));
@@ -450,38 +397,22 @@ impl App {
     fn start_health(&mut self, findings: Findings, log_ages: LogAges) -> HealthServices {
         let ring = EventRing::new(self.core.clock.now().millis());
         let parts = (findings.clone(), log_ages, ring.clone());
-        self.tasks.supervise(Task::Events, move || {
-            let (findings, log_ages, ring) = parts.clone();
-            watch_events(findings, log_ages, ring)
-        });
+        supervise(&mut self.tasks, Task::Events, &parts, |(findings, ages, ring)| watch_events(findings, ages, ring));
         let (request_counts, stopping) = (self.request_counts.clone(), self.stopping.clone());
         HealthServices::new(HealthParts { findings, ring, request_counts, stopping })
     }
 
     fn serve_peer(&mut self, public: Router, join: JoinServer, locks: ServerLocks, collector: FindingsCollector) {
         let authorizer = self.peer_authorizer();
-        let succession = self.core.fast_failover.clone();
-        let raft = PeerRaftService::new(
-            authorizer.clone(),
-            self.core.consensus.clone(),
-            Arc::clone(&self.core.snapshots),
-            self.stopping.clone(),
-        )
-        .with_failover(succession.clone());
-        let succession = PeerFailoverService::new(authorizer.clone(), succession);
-        let forward = PeerForwardService::new(authorizer.clone(), self.core.forwarder.clone(), self.stopping.clone());
+        let routes = consensus_routes(&self.core, &authorizer, &self.stopping);
         let clock = self.core.clock.clone();
         let bandwidth = self.images.peers().bandwidth().clone();
         let chunks = PeerChunkService::new(authorizer.clone(), self.images.chunks().clone(), clock, bandwidth);
         let evidence = PeerEvidenceService::new(authorizer.clone(), self.evidence.clone());
         let archive =
             PeerArchiveService::new(authorizer.clone(), self.archive_peers.clone(), self.archive_sender.clone());
-        let limit = plantao_net::transport::MESSAGE_BYTES_MAX;
-        let routes = Router::default()
-            .with(peer::raft(raft).request_bytes_max(limit))
-            .with(peer::succession(succession))
-            .with(peer::forward(forward))
-            .with(peer::chunk(chunks).request_bytes_max(limit))
+        let routes = routes
+            .with(peer::chunk(chunks).request_bytes_max(MESSAGE_BYTES_MAX))
             .with(peer::evidence(evidence))
             .with(peer::finding(collector))
             .with(peer::archive(archive))
@@ -489,17 +420,10 @@ impl App {
             .with(peer::join(join));
         let (public_counts, _) = &self.request_counts;
         let meter = RequestMeter::for_plane(Plane::Public).with_counts(Arc::clone(public_counts));
-        let forwarded = ForwardedRequests::new(
-            authorizer,
-            self.core.consensus.clone(),
-            self.plane_layer(Plane::Public),
-            meter,
-            public,
-        );
-        self.listeners.set_handler(
-            Plane::Peer,
-            refuse_until_level_supported(&self.core.consensus, forwarded.wrap_handler(services_of(routes))),
-        );
+        let layer = PlaneLayer::new(Plane::Public, self.core.tls.server(), self.core.clock.clone());
+        let forwarded = ForwardedRequests::new(authorizer, self.core.consensus.clone(), layer, meter, public);
+        let handler = forwarded.wrap_handler(services_of(routes));
+        self.listeners.set_handler(Plane::Peer, refuse_until_level_supported(&self.core.consensus, handler));
     }
 
     fn new_prover(&self) -> Prover {
@@ -516,8 +440,14 @@ impl App {
         PeerAuthorizer::new(self.core.cluster_identity(), self.core.consensus.clone())
             .with_removed_nodes_from(Arc::clone(&self.core.state))
     }
+}
 
-    fn plane_layer(&self, plane: Plane) -> PlaneLayer {
-        PlaneLayer::new(plane, self.core.tls.server(), self.core.clock.clone())
-    }
+/// Returns the peer services that replication needs. A node serves them even while it verifies its rows.
+pub(super) fn consensus_routes(core: &NodeCore, authorizer: &PeerAuthorizer, stopping: &CancellationToken) -> Router {
+    let snapshots = Arc::clone(&core.snapshots);
+    let raft = PeerRaftService::new(authorizer.clone(), core.consensus.clone(), snapshots, stopping.clone());
+    Router::default()
+        .with(peer::raft(raft.with_failover(core.fast_failover.clone())).request_bytes_max(MESSAGE_BYTES_MAX))
+        .with(peer::succession(PeerFailoverService::new(authorizer.clone(), core.fast_failover.clone())))
+        .with(peer::forward(PeerForwardService::new(authorizer.clone(), core.forwarder.clone(), stopping.clone())))
 }

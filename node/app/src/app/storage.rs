@@ -78,13 +78,8 @@ pub(super) async fn open_storage(
     rows: RowVerification,
 ) -> anyhow::Result<OpenedStorage> {
     let StorageLocation { backend, data, identity, cipher } = location;
-    let options = StateOptions {
-        dir: data.state_dir(),
-        owner: state_owner(&identity),
-        engine,
-        cipher: cipher.clone(),
-        schema: rows::SCHEMA,
-    };
+    let owner = state_owner(&identity);
+    let options = StateOptions { dir: data.state_dir(), owner, engine, cipher: cipher.clone(), schema: rows::SCHEMA };
     let engines = backend.engine_opener();
     let can_wait = matches!(rows, RowVerification::Concurrent);
     let opening = {
@@ -117,22 +112,20 @@ pub(super) async fn open_storage(
             let level = unverified.read_format_level();
             let snapshot_store = Arc::clone(&snapshots);
             let mut verification = work::blocking(move || unverified.verify(&snapshot_store));
-            match (timeout(VERIFY_WAIT, &mut verification).await, level) {
+            let verified = match (timeout(VERIFY_WAIT, &mut verification).await, level) {
                 (Err(_), Ok(level)) => {
                     return Ok(OpenedStorage { snapshots, state, log, level, verification: Some(verification) });
                 }
-                (Err(_), Err(_)) => {
-                    finish_verification(verification.await, state, &options, &snapshots, engines).await?
-                }
-                (Ok(verified), _) => finish_verification(verified, state, &options, &snapshots, engines).await?,
-            }
+                (Err(_), Err(_)) => verification.await,
+                (Ok(verified), _) => verified,
+            };
+            finish_verification(verified, state, &options, &snapshots, engines).await?
         }
         OpenOutcome::UnverifiedState(unverified) => {
             let snapshot_store = Arc::clone(&snapshots);
-            work::blocking(move || open_state::verify_or_rebuild(*unverified, &snapshot_store, engines))
-                .await
-                .context(INTERRUPTED)?
-                .context(UNUSABLE)?
+            let verifying =
+                work::blocking(move || open_state::verify_or_rebuild(*unverified, &snapshot_store, engines));
+            verifying.await.context(INTERRUPTED)?.context(UNUSABLE)?
         }
     };
     finish_opening(opened, log, snapshots, engine).await
@@ -152,15 +145,14 @@ async fn finish_opening(
             warn!(%reason, from = from.map_or(0, |id| id.index), "the state was set aside and is rebuilt from the log");
         }
     }
-    let read_level = {
-        let (log, snapshots, state) = (log.clone(), Arc::clone(&snapshots), Arc::clone(&opened.store));
-        move || {
-            snapshot_entries_log_lacks(&log, &snapshots, &*state);
-            upgrade::level(&*state)
-        }
-    };
-    let level =
-        work::blocking(read_level).await.context(INTERRUPTED)?.context(Phrase("startup-database-unreadable"))?;
+    let own_log = log.clone();
+    let own_snapshots = Arc::clone(&snapshots);
+    let state = Arc::clone(&opened.store);
+    let reading = work::blocking(move || {
+        snapshot_entries_log_lacks(&own_log, &own_snapshots, &*state);
+        upgrade::level(&*state)
+    });
+    let level = reading.await.context(INTERRUPTED)?.context(Phrase("startup-database-unreadable"))?;
     Ok(OpenedStorage { snapshots, state: opened.store, log, level, verification: None })
 }
 
@@ -223,11 +215,9 @@ pub(super) async fn run_deferred_checks(snapshots: Arc<SnapshotStore>, state: Ar
 /// Ensures that a snapshot covers the applied entries that the log lacks. Call it after rows and snapshots are verified.
 /// Blocking.
 pub(super) fn snapshot_entries_log_lacks(log: &RaftLog, snapshots: &SnapshotStore, state: &dyn StateStore) {
-    if snapshots.damaged_file_count() > 0 {
-        warn!(
-            files = snapshots.damaged_file_count(),
-            "snapshots did not verify and were set aside; an older one, or the log, counts"
-        );
+    let files = snapshots.damaged_file_count();
+    if files > 0 {
+        warn!(files, "snapshots did not verify and were set aside; an older one, or the log, counts");
     }
     match snapshots.build_if_behind_log(&log.state(), state) {
         Ok(None) => {}

@@ -11,20 +11,22 @@
 use super::Platform;
 use super::background::start_peer_tasks;
 use super::forwarding::{HEALTH_PREFIX, RequestForwarder, describe_start_progress, track_forward_target};
-use super::listeners::{Listeners, node_starting_refusal, router_handler};
+use super::listeners::{Handler, Listeners, node_starting_refusal, refuse, router_handler};
 use super::node_core::NodeCore;
+use super::services::consensus_routes;
 use super::storage::{RowVerification, snapshot_entries_log_lacks};
 use crate::config::Config;
 use anyhow::{Context, bail};
 use plantao_net::time::millis;
+use plantao_node_base::work;
 use plantao_node_ops::tasks::Supervisor;
 use plantao_node_ops::telemetry::grpc_health::GrpcHealthPublisher;
-use plantao_node_raft::peer::{PeerAuthorizer, PeerFailoverService, PeerForwardService, PeerRaftService};
+use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_raft::transport::{PeerChannels, Plane, TlsReloader, Tunnels};
 use plantao_node_store::storage::open_state::VerifyError;
 use plantao_node_store::storage::state::StateStore;
 use plantao_proto::peer::v1::{forward_service_server, raft_service_server, succession_service_server};
-use plantao_proto::rpc::{Router, peer};
+use plantao_proto::rpc::Router;
 use plantao_text::{Phrase, text};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -55,18 +57,12 @@ pub(super) async fn open_and_verify(
 ) -> anyhow::Result<(NodeCore, Option<ServicesWhileVerifying>)> {
     let (mut rows, mut start_state) = (RowVerification::Concurrent, None);
     loop {
-        let mut core = NodeCore::open_with_verification(
-            config,
-            Arc::clone(tls),
-            PeerChannels::with_tunnels(tunnels.clone()),
-            platform,
-            rows,
-            start_state,
-        )
-        .await?;
+        let channels = PeerChannels::with_tunnels(tunnels.clone());
+        let opening = NodeCore::open_with_verification(config, Arc::clone(tls), channels, platform, rows, start_state);
+        let mut core = opening.await?;
         let Some(mut verification) = core.verification.take() else { return Ok((core, None)) };
         let started_at = Instant::now();
-        let report = listeners.task_report().clone();
+        let report = listeners.task_report.clone();
         info!(rows = core.state.row_count(), "this node votes and passes requests on while its rows are verified");
         GrpcHealthPublisher::new(health.clone()).publish_not_serving().await;
         let verification_phase = ServicesWhileVerifying::start_serving(config, &core, listeners, health.clone());
@@ -82,11 +78,9 @@ pub(super) async fn open_and_verify(
         };
         rows = match verified.context(Phrase("startup-verifying-interrupted"))? {
             Ok(()) => {
-                let took_ms = millis(started_at.elapsed());
-                info!(took_ms, "the rows are verified");
+                info!(took_ms = millis(started_at.elapsed()), "the rows are verified");
                 let (log, snapshots, state) = (core.log.clone(), Arc::clone(&core.snapshots), Arc::clone(&core.state));
-                let snapshotting =
-                    plantao_node_base::work::blocking(move || snapshot_entries_log_lacks(&log, &snapshots, &*state));
+                let snapshotting = work::blocking(move || snapshot_entries_log_lacks(&log, &snapshots, &*state));
                 snapshotting.await.context(Phrase("startup-search-interrupted"))?;
                 core.consensus.set_elections_enabled(true);
                 if !has_unapplied_without_leader(&core).await {
@@ -148,75 +142,43 @@ impl ServicesWhileVerifying {
     fn start_serving(config: &Config, core: &NodeCore, listeners: &mut Listeners, health: HealthReporter) -> Self {
         let local_identity = core.cluster_identity();
         let verification = core.state.verification();
-        let stopping = listeners.stop_token().child_token();
-        let mut tasks = Supervisor::new(listeners.task_report().clone(), stopping.clone());
+        let stopping = listeners.stopping.child_token();
+        let mut tasks = Supervisor::new(listeners.task_report.clone(), stopping.clone());
         start_peer_tasks(&mut tasks, core, config);
         let mut target_search = JoinSet::new();
         let (target_sender, target) = watch::channel(None);
         // Other nodes refuse requests forwarded by a node without the root key.
         if core.identity.keyed {
-            target_search.spawn(track_forward_target(
-                core.consensus.clone(),
-                local_identity,
-                core.channels.clone(),
-                target_sender,
-            ));
+            let consensus = core.consensus.clone();
+            let channels = core.channels.clone();
+            target_search.spawn(track_forward_target(consensus, local_identity, channels, target_sender));
         }
 
         let authorizer = PeerAuthorizer::new(local_identity, core.consensus.clone());
-        let raft = PeerRaftService::new(
-            authorizer.clone(),
-            core.consensus.clone(),
-            Arc::clone(&core.snapshots),
-            stopping.clone(),
-        )
-        .with_failover(core.fast_failover.clone());
-        let succession = PeerFailoverService::new(authorizer.clone(), core.fast_failover.clone());
-        let forward = PeerForwardService::new(authorizer, core.forwarder.clone(), stopping.clone());
-        let limit = plantao_net::transport::MESSAGE_BYTES_MAX;
-        let peers = Router::default()
-            .with(peer::raft(raft).request_bytes_max(limit))
-            .with(peer::succession(succession))
-            .with(peer::forward(forward));
-        let peers = router_handler(peers);
-        let peer_verification = verification.clone();
+        let peers = router_handler(consensus_routes(core, &authorizer, &stopping));
+        let refuse_all: Handler =
+            Arc::new(move |_| refuse(node_starting_refusal(describe_start_progress(&verification))));
+        let others = Arc::clone(&refuse_all);
         let served = [
             raft_service_server::SERVICE_NAME,
             succession_service_server::SERVICE_NAME,
             forward_service_server::SERVICE_NAME,
         ];
-        listeners.set_handler(
-            Plane::Peer,
-            Arc::new(move |request| {
-                let service = request.uri().path().split('/').nth(1);
-                if service.is_some_and(|service| served.contains(&service)) {
-                    return peers(request);
-                }
-                let refusal = node_starting_refusal(describe_start_progress(&peer_verification)).into_http();
-                Box::pin(async move { refusal })
-            }),
-        );
+        let peer_handler: Handler = Arc::new(move |request| {
+            let service = request.uri().path().split('/').nth(1);
+            if service.is_some_and(|service| served.contains(&service)) { peers(request) } else { others(request) }
+        });
+        listeners.set_handler(Plane::Peer, peer_handler);
 
-        let health =
-            router_handler(Router::new(Routes::new(HealthServer::new(HealthService::from_health_reporter(health)))));
-        let forwarder = RequestForwarder::new(local_identity, core.channels.clone(), target, verification.clone());
-        listeners.set_handler(
-            Plane::Public,
-            Arc::new(move |request| {
-                if request.uri().path().starts_with(HEALTH_PREFIX) {
-                    return health(request);
-                }
-                let forwarder = forwarder.clone();
-                Box::pin(async move { forwarder.forward(request).await })
-            }),
-        );
-        listeners.set_handler(
-            Plane::Admin,
-            Arc::new(move |_| {
-                let refusal = node_starting_refusal(describe_start_progress(&verification)).into_http();
-                Box::pin(async move { refusal })
-            }),
-        );
+        let health = HealthServer::new(HealthService::from_health_reporter(health));
+        let health = router_handler(Router::new(Routes::new(health)));
+        let forwarder = RequestForwarder::new(core, target);
+        let public_handler: Handler = Arc::new(move |request| {
+            let is_health_check = request.uri().path().starts_with(HEALTH_PREFIX);
+            if is_health_check { health(request) } else { Box::pin(forwarder.clone().forward(request)) }
+        });
+        listeners.set_handler(Plane::Public, public_handler);
+        listeners.set_handler(Plane::Admin, refuse_all);
         Self { stopping, tasks, target_search }
     }
 

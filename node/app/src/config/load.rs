@@ -71,10 +71,9 @@ pub fn load_config(sources: &ConfigSources<'_>) -> Result<Config, LoadError> {
     let origin = values.origin(PEER_ADDRESS);
     let faults = values.into_faults();
     let Some(mut config) = config.filter(|_| faults.is_empty()) else { return Err(LoadError::Faults { faults }) };
-    let warning = address::check_peer_address(&config.node.peer_address).err();
-    let warning =
-        warning.map(|warning| ConfigFault { key: PEER_ADDRESS.to_owned(), origin, message: warning.to_string() });
-    config.doubts.extend(warning);
+    if let Err(warning) = address::check_peer_address(&config.node.peer_address) {
+        config.doubts.push(ConfigFault { key: PEER_ADDRESS.to_owned(), origin, message: warning.to_string() });
+    }
     Ok(config)
 }
 
@@ -105,12 +104,10 @@ fn check_directory_separation(values: &mut SettingValues) {
     for (name, directory) in [(DATA_DIR, data_dir), (CHUNK_DIR, chunks)] {
         let Some(directory) = directory else { continue };
         for slot_name in ["slots.storage", "slots.root"] {
-            let Some(SlotSource::KeyFile(secret) | SlotSource::PassphraseFile(secret)) =
-                values.read_without_faults(slot_name, &slot_source_parser())
-            else {
-                continue;
-            };
-            if secret.starts_with(&directory) {
+            let source = values.read_without_faults(slot_name, &slot_source_parser());
+            if let Some(SlotSource::KeyFile(secret) | SlotSource::PassphraseFile(secret)) = source
+                && secret.starts_with(&directory)
+            {
                 let message = format!(
                     "it lies inside {name}: a thief of the disk would get the key too; put it on another drive"
                 );

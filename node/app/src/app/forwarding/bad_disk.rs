@@ -1,7 +1,7 @@
 //! The public port of a node whose disk is full, hangs or refuses writes. Such a node can neither store a write nor audit a read,
 //! so it forwards requests to another node, as a starting node does.
 
-use super::super::listeners::Handler;
+use super::super::listeners::{Handler, refuse};
 use super::PUBLIC_PREFIX;
 use super::outbound::{ForwardTarget, RequestForwarder, track_forward_target};
 use plantao_node_raft::consensus::{Consensus, DiskFault, LocalIdentity};
@@ -19,7 +19,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const GET_CONDITION: &str = "/plantao.public.v1.ConditionService/GetCondition";
 
 /// While this node's disk is faulty, publishes in `target` another node that can serve requests.
-pub(in crate::app) async fn find_target_while_disk_is_bad(
+pub(crate) async fn find_target_while_disk_is_bad(
     consensus: Consensus,
     local_identity: LocalIdentity,
     channels: PeerChannels,
@@ -44,27 +44,19 @@ pub(in crate::app) async fn find_target_while_disk_is_bad(
 }
 
 /// Serves requests with `local` while the disk works, and forwards them to another node while the disk is faulty.
-pub(in crate::app) fn forward_while_disk_is_bad(
-    local: Handler,
-    consensus: Consensus,
-    forwarder: RequestForwarder,
-) -> Handler {
+pub(crate) fn forward_while_disk_is_bad(local: Handler, consensus: Consensus, forwarder: RequestForwarder) -> Handler {
     Arc::new(move |request| {
         let path = request.uri().path();
         let fault = consensus.disk_fault(consensus.node()).filter(|_| path.starts_with(PUBLIC_PREFIX));
         match fault {
-            Some(_) if forwarder.has_target() => {
-                let forwarder = forwarder.clone();
-                Box::pin(async move { forwarder.forward(request).await })
-            }
+            Some(_) if forwarder.has_target() => Box::pin(forwarder.clone().forward(request)),
             // On a full disk, the rest of the reserve still has room for the read audit.
             None | Some(DiskFault::Full) => local(request),
             Some(_) if path == GET_CONDITION => local(request),
             Some(fault) => {
-                let text =
-                    format!("the disk of this node {}, and no other node can take the request", fault.describe());
-                let refusal = refusal_status(Code::Unavailable, text, code::DISK_HANGS);
-                Box::pin(std::future::ready(refusal.into_http()))
+                let fault = fault.describe();
+                let text = format!("the disk of this node {fault}, and no other node can take the request");
+                refuse(refusal_status(Code::Unavailable, text, code::DISK_HANGS))
             }
         }
     })

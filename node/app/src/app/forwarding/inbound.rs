@@ -12,8 +12,8 @@ use plantao_proto::rpc::Router;
 use plantao_text::Phrase;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
-use tonic::Status;
 use tonic::body::Body;
+use tonic::{Code, Status};
 use tower::{Layer, Service as _};
 
 /// Limit on concurrent requests forwarded by all other nodes. Further requests are refused, and the client tries another node.
@@ -21,7 +21,7 @@ const IN_FLIGHT_MAX: usize = 512;
 
 /// Serves the client requests that other nodes forward. Cheap to clone.
 #[derive(Clone)]
-pub(in crate::app) struct ForwardedRequests {
+pub(crate) struct ForwardedRequests {
     authorizer: PeerAuthorizer,
     consensus: Consensus,
     /// Checks a client's certificate, as on this node's own public port.
@@ -33,7 +33,7 @@ pub(in crate::app) struct ForwardedRequests {
 
 impl ForwardedRequests {
     /// Serves forwarded requests with `services`, if `public_layer` admits their caller and a member forwards them.
-    pub(in crate::app) fn new(
+    pub(crate) fn new(
         authorizer: PeerAuthorizer,
         consensus: Consensus,
         public_layer: PlaneLayer,
@@ -41,35 +41,28 @@ impl ForwardedRequests {
         services: Router,
     ) -> Self {
         debug_assert_eq!(public_layer.plane(), Plane::Public);
-        Self {
-            authorizer,
-            consensus,
-            public_layer,
-            meter,
-            services,
-            in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)),
-        }
+        let in_flight = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
+        Self { authorizer, consensus, public_layer, meter, services, in_flight }
     }
 
     /// Returns a handler that serves forwarded client requests and health checks, and passes all other requests to `others`.
-    pub(in crate::app) fn wrap_handler(self, others: Handler) -> Handler {
+    pub(crate) fn wrap_handler(self, others: Handler) -> Handler {
         Arc::new(move |request| {
             let path = request.uri().path();
             if !path.starts_with(PUBLIC_PREFIX) && !path.starts_with(HEALTH_PREFIX) {
                 return others(request);
             }
-            let forwarded = self.clone();
-            Box::pin(async move { forwarded.serve_forwarded(request).await })
+            Box::pin(self.clone().serve_forwarded(request))
         })
     }
 
-    async fn serve_forwarded(&self, mut request: Request<Body>) -> Response<Body> {
+    async fn serve_forwarded(self, mut request: Request<Body>) -> Response<Body> {
         let admission = self.check_forwarding_node(&mut request);
         let Ok(_permit) = self.in_flight.try_acquire() else {
             return Status::resource_exhausted("too many client requests forwarded by other nodes; try another node")
                 .into_http();
         };
-        let result = match admission {
+        let Ok(response) = match admission {
             Err(refusal) => return refusal.into_http(),
             Ok(None) => self.services.clone().call(request).await,
             Ok(Some(caller)) => {
@@ -77,10 +70,7 @@ impl ForwardedRequests {
                 self.public_layer.layer(self.meter.layer(self.services.clone())).call(request).await
             }
         };
-        match result {
-            Ok(response) => response,
-            Err(never) => match never {},
-        }
+        response
     }
 
     /// Checks the forwarding node, and returns the client's identity from the forwarded certificates, or `None` for a health
@@ -103,8 +93,7 @@ impl ForwardedRequests {
             )));
         }
         let caller = node.and_then(|node| node.relayed_caller_identity(chain).ok());
-        caller.map(Some).ok_or_else(|| {
-            localized_status(tonic::Code::InvalidArgument, Phrase("server-certificate-of-program-missing"))
-        })
+        let missing = || localized_status(Code::InvalidArgument, Phrase("server-certificate-of-program-missing"));
+        caller.map(Some).ok_or_else(missing)
     }
 }

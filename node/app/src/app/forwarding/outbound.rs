@@ -2,6 +2,7 @@
 
 use super::super::listeners::node_starting_refusal;
 use super::{PUBLIC_PREFIX, set_caller_chain, set_peer_header};
+use crate::app::NodeCore;
 use futures_util::future::join_all;
 use http::{Request, Response};
 use plantao_net::transport::ConnectError;
@@ -27,10 +28,10 @@ const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 const LANE: Lane = Lane::Bulk;
 
 /// The id and address of the node that requests are forwarded to, if there is one.
-pub(in crate::app) type ForwardTarget = Option<(u64, String)>;
+pub(crate) type ForwardTarget = Option<(u64, String)>;
 
 /// Keeps `target_sender` set to a node that serves clients, preferring the leader. Never returns.
-pub(in crate::app) async fn track_forward_target(
+pub(crate) async fn track_forward_target(
     consensus: Consensus,
     local_identity: LocalIdentity,
     channels: PeerChannels,
@@ -52,11 +53,7 @@ pub(in crate::app) async fn track_forward_target(
         let serving_nodes: Vec<(u64, String)> = join_all(checks).await.into_iter().flatten().collect();
         let leader = serving_nodes.iter().find(|(id, _)| Some(*id) == status.leader);
         let target = leader.or_else(|| serving_nodes.first()).cloned();
-        target_sender.send_if_modified(|known| {
-            let is_new = *known != target;
-            *known = target;
-            is_new
-        });
+        target_sender.send_if_modified(|known| std::mem::replace(known, target) != *known);
         sleep(POLL_INTERVAL).await;
     }
 }
@@ -73,7 +70,7 @@ async fn is_serving(id: u64, address: &str, local_identity: LocalIdentity, chann
 
 /// Forwards client requests to another node. Cheap to clone.
 #[derive(Clone)]
-pub(in crate::app) struct RequestForwarder {
+pub(crate) struct RequestForwarder {
     local_identity: LocalIdentity,
     channels: PeerChannels,
     target: watch::Receiver<ForwardTarget>,
@@ -81,14 +78,10 @@ pub(in crate::app) struct RequestForwarder {
 }
 
 impl RequestForwarder {
-    /// Forwards to the node that `target` currently names. Refusals report the progress of row verification from `verification`.
-    pub(in crate::app) fn new(
-        local_identity: LocalIdentity,
-        channels: PeerChannels,
-        target: watch::Receiver<ForwardTarget>,
-        verification: RowsVerification,
-    ) -> Self {
-        Self { local_identity, channels, target, verification }
+    /// Forwards to the node that `target` currently names. Refusals report the progress of row verification.
+    pub(crate) fn new(core: &NodeCore, target: watch::Receiver<ForwardTarget>) -> Self {
+        let verification = core.state.verification();
+        Self { local_identity: core.cluster_identity(), channels: core.channels.clone(), target, verification }
     }
 
     pub(super) fn has_target(&self) -> bool {
@@ -105,14 +98,12 @@ impl RequestForwarder {
     }
 
     /// Forwards a request, and returns the other node's response or an error that says why there is none.
-    pub(in crate::app) async fn forward(&self, mut request: Request<Body>) -> Response<Body> {
+    pub(crate) async fn forward(self, mut request: Request<Body>) -> Response<Body> {
         let target = self.target.borrow().clone();
         let Some((id, address)) = target.filter(|_| request.uri().path().starts_with(PUBLIC_PREFIX)) else {
             return self.no_target_response();
         };
-        let Ok(channel) = self.channels.channel(id, &address, LANE) else {
-            return self.no_target_response();
-        };
+        let Ok(channel) = self.channels.channel(id, &address, LANE) else { return self.no_target_response() };
         set_peer_header(request.headers_mut(), &self.local_identity.header(id));
         deadline::set_remaining_timeout(request.headers_mut());
         let caller = request.extensions_mut().remove::<PeerIdentity>();
@@ -138,7 +129,7 @@ fn failed_before_sending(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// Describes the progress of this node's start, for use in refusals.
-pub(in crate::app) fn describe_start_progress(verification: &RowsVerification) -> String {
+pub(crate) fn describe_start_progress(verification: &RowsVerification) -> String {
     let Some(verifying) = verification.progress() else { return "this node is starting".to_owned() };
     let left = verifying.remaining().map_or_else(String::new, |left| format!(", about {} s left", left.as_secs() + 1));
     format!("this node is still verifying its data after a start: {} % done{left}", verifying.percent())
