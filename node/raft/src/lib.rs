@@ -9,6 +9,7 @@
 pub mod consensus;
 pub mod disk_probe;
 pub mod disk_space_monitor;
+mod locked;
 pub mod machine;
 pub mod peer;
 pub mod transport;

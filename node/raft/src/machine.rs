@@ -115,12 +115,8 @@ pub enum ApplyError {
 
 impl From<ApplyError> for io::Error {
     fn from(error: ApplyError) -> Self {
-        let kind = match error {
-            ApplyError::Entry { .. } | ApplyError::Level { .. } | ApplyError::Membership(_) => {
-                io::ErrorKind::InvalidData
-            }
-            _ => io::ErrorKind::Other,
-        };
-        Self::new(kind, error)
+        let is_invalid =
+            matches!(error, ApplyError::Entry { .. } | ApplyError::Level { .. } | ApplyError::Membership(_));
+        Self::new(if is_invalid { io::ErrorKind::InvalidData } else { io::ErrorKind::Other }, error)
     }
 }

@@ -17,7 +17,7 @@ use super::adapter::log_store::{APPEND_BYTES_MAX, entry_id, to_stored_vote};
 use super::adapter::pacer::ReplicationPacer;
 use super::adapter::types::{LogId, Member, Snapshot, TypeConfig, Vote};
 use crate::consensus::identity::rollback_detector::{RequestBaseline, RollbackDetector};
-use crate::consensus::links::call_pool::{CallPool, StreamingMethod};
+use crate::consensus::links::call_pool::{CallPool, OpenResult, StreamingMethod};
 use bytes::Bytes;
 use futures_util::Stream;
 use futures_util::future::BoxFuture;
@@ -36,7 +36,7 @@ use plantao_proto::peer::v1::raft_service_client::RaftServiceClient;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
-use tonic::{Response, Status, Streaming};
+use tonic::{Response, Status};
 
 use super::convert::{self, ConvertError, LocalIdentity};
 use crate::consensus::links::abridge::AbridgeState;
@@ -125,6 +125,7 @@ pub struct PeerClient {
     heartbeat_answered_at: Option<Instant>,
 }
 
+type CallResult<T> = Result<T, RPCError<TypeConfig>>;
 type RaftClient = RaftServiceClient<Channel>;
 
 fn client(channel: Channel) -> RaftClient {
@@ -145,47 +146,38 @@ impl StreamingMethod for RaftClient {
         received.restore(answer)
     }
 
-    async fn open_stream(
-        mut self,
-        requests: ReceiverStream<wire::AppendRequest>,
-    ) -> Result<Response<Streaming<wire::AppendResponse>>, Status> {
+    async fn open_stream(mut self, requests: ReceiverStream<Self::Request>) -> OpenResult<Self::Response> {
         self.appends(requests).await
     }
 }
 
 /// Builds the error that makes openraft back off, for a peer that is silent, refuses connections or refuses this node.
-fn unreachable_error<E: std::error::Error + 'static>(error: &E) -> RPCError<TypeConfig> {
-    RPCError::Unreachable(Unreachable::new(error))
+fn unreachable_error<E: std::error::Error + 'static>(error: E) -> RPCError<TypeConfig> {
+    RPCError::Unreachable(Unreachable::new(&error))
 }
 
-fn malformed_error(error: &ConvertError) -> RPCError<TypeConfig> {
-    RPCError::Network(NetworkError::new(error))
+fn malformed_error(error: ConvertError) -> RPCError<TypeConfig> {
+    RPCError::Network(NetworkError::new(&error))
 }
 
-async fn with_timeout<T>(
-    call_timeout: Duration,
-    call: impl Future<Output = Result<T, Status>>,
-) -> Result<T, RPCError<TypeConfig>> {
-    match tokio::time::timeout(call_timeout, call).await {
-        Err(elapsed) => Err(unreachable_error(&elapsed)),
-        Ok(Err(status)) => Err(unreachable_error(&status)),
-        Ok(Ok(answer)) => Ok(answer),
-    }
+async fn with_timeout<T>(call_timeout: Duration, call: impl Future<Output = Result<T, Status>>) -> CallResult<T> {
+    let answer = tokio::time::timeout(call_timeout, call).await.map_err(unreachable_error)?;
+    answer.map_err(unreachable_error)
 }
 
 async fn response_with_timeout<T>(
     call_timeout: Duration,
     call: impl Future<Output = Result<Response<T>, Status>>,
-) -> Result<T, RPCError<TypeConfig>> {
+) -> CallResult<T> {
     with_timeout(call_timeout, async { call.await.map(Response::into_inner) }).await
 }
 
 impl PeerClient {
     /// Returns a client on `lane`. Votes and transfers are small and urgent, so they choose their lane regardless of `self.lane`.
-    fn client(&self, lane: Lane) -> Result<RaftClient, RPCError<TypeConfig>> {
-        self.network.rollback_detector.check_not_suspended().map_err(|suspended| unreachable_error(&suspended))?;
+    fn client(&self, lane: Lane) -> CallResult<RaftClient> {
+        self.network.rollback_detector.check_not_suspended().map_err(unreachable_error)?;
         let channel = self.network.channels.channel(self.target, &self.address, lane);
-        Ok(client(channel.map_err(|error| unreachable_error(&error))?))
+        Ok(client(channel.map_err(unreachable_error)?))
     }
 
     /// Whether this heartbeat was queued on a high-latency link, and should be dropped. openraft dates a response by the time
@@ -202,10 +194,8 @@ impl PeerClient {
     }
 
     fn header(&self) -> wire::PeerHeader {
-        wire::PeerHeader {
-            standing: self.network.rollback_detector.position_report(),
-            ..self.network.identity.header(self.target)
-        }
+        let standing = self.network.rollback_detector.position_report();
+        wire::PeerHeader { standing, ..self.network.identity.header(self.target) }
     }
 
     /// Captures what this node knows of the peer, before it sends a request under `vote`.
@@ -218,12 +208,9 @@ impl PeerClient {
     async fn check_peer_not_rolled_back(
         &self,
         baseline: &RequestBaseline,
-        position_report: Option<wire::Standing>,
-    ) -> Result<(), RPCError<TypeConfig>> {
-        self.network
-            .rollback_detector
-            .check_response_report(baseline, position_report)
-            .map_err(|objection| unreachable_error(&objection))?;
+        report: Option<wire::Standing>,
+    ) -> CallResult<()> {
+        self.network.rollback_detector.check_response_report(baseline, report).map_err(unreachable_error)?;
         self.network.rollback_detector.save_peer_start(self.target).await;
         Ok(())
     }
@@ -234,17 +221,14 @@ impl PeerClient {
         baseline: &RequestBaseline,
         vote: &Vote,
         answer: &AppendResult<TypeConfig>,
-    ) -> Result<(), RPCError<TypeConfig>> {
-        let rollback_detector = &self.network.rollback_detector;
+    ) -> CallResult<()> {
+        let detector = &self.network.rollback_detector;
         let vote = to_stored_vote(vote);
         match answer {
-            Ok(matched) => {
-                rollback_detector.record_acknowledged_entry(self.target, vote, matched.as_ref().map(entry_id))
-            }
+            Ok(matched) => detector.record_acknowledged_entry(self.target, vote, matched.as_ref().map(entry_id)),
             Err(AppendError::Conflict { log_id, .. }) => {
-                rollback_detector
-                    .check_acknowledged_not_denied(baseline, vote, Some(entry_id(log_id)))
-                    .map_err(|reverted| unreachable_error(&reverted))?;
+                let previous = Some(entry_id(log_id));
+                detector.check_acknowledged_not_denied(baseline, vote, previous).map_err(unreachable_error)?;
             }
             Err(AppendError::HigherVote(_)) => {}
         }
@@ -255,7 +239,7 @@ impl PeerClient {
     fn entries_within_byte_limit(
         &self,
         request: &AppendEntriesRequest<TypeConfig>,
-    ) -> Result<(Vec<wire::Entry>, usize), RPCError<TypeConfig>> {
+    ) -> CallResult<(Vec<wire::Entry>, usize)> {
         let mut entries = Vec::with_capacity(request.entries.len());
         let mut bytes = 0;
         for entry in &request.entries {
@@ -292,17 +276,17 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> CallResult<AppendResult<TypeConfig>> {
         let call_timeout = match self.lane {
             Lane::Heartbeat => self.timeout_with_round_trips(option.soft_ttl()),
             _ => APPEND_TIMEOUT,
         };
-        self.network.rollback_detector.check_not_suspended().map_err(|suspended| unreachable_error(&suspended))?;
+        self.network.rollback_detector.check_not_suspended().map_err(unreachable_error)?;
         if self.network.pacer.are_appends_paused(request.vote.leader_id.term) {
-            return Err(unreachable_error(&std::io::Error::other("this leader is stepping down")));
+            return Err(unreachable_error(std::io::Error::other("this leader is stepping down")));
         }
         if self.should_drop_queued_heartbeat() {
-            return Err(unreachable_error(&std::io::Error::other("a fresh heartbeat follows")));
+            return Err(unreachable_error(std::io::Error::other("a fresh heartbeat follows")));
         }
 
         // Send as many of the entries as the link can take.
@@ -310,14 +294,12 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let count = entries.len();
         let readings = self.network.clocks.readings();
         let has_majority = self.lane == Lane::Heartbeat && self.network.pacer.has_recent_majority_ack();
-        let message = wire::AppendRequest {
-            has_majority,
-            ..convert::wire_append_request(&request, self.header(), entries, readings)
-        };
+        let message = convert::wire_append_request(&request, self.header(), entries, readings);
+        let message = wire::AppendRequest { has_majority, ..message };
         // Look the channel up for every request, because a new certificate or address replaces the channel.
         let channel =
             self.network.channels.channel_with_state::<CallPool<RaftClient>>(self.target, &self.address, self.lane);
-        let (channel, calls) = channel.map_err(|error| unreachable_error(&error))?;
+        let (channel, calls) = channel.map_err(unreachable_error)?;
         let sent_at = Instant::now();
         let baseline = self.request_baseline(&request.vote);
         let response = with_timeout(call_timeout, calls.send_request(client(channel), message)).await;
@@ -336,8 +318,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         self.check_peer_not_rolled_back(&baseline, response.standing.take()).await?;
         self.network.clocks.steady_clock().adopt_if_unset(tokio::time::Instant::now(), response.network_ms);
         let last = request.entries[..count].last().map(|last| last.log_id).or(request.prev_log_id);
-        let result = convert::parse_append_result(response, request.prev_log_id, last)
-            .map_err(|error| malformed_error(&error))?;
+        let result = convert::parse_append_result(response, request.prev_log_id, last).map_err(malformed_error)?;
         self.check_append_result(&baseline, &request.vote, &result)?;
         self.heartbeat_answered_at = (self.lane == Lane::Heartbeat).then(Instant::now);
         Ok(result)
@@ -347,10 +328,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<
-        's,
-        Result<BoxStream<'s, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>, RPCError<TypeConfig>>,
-    >
+    ) -> BoxFuture<'s, CallResult<BoxStream<'s, CallResult<AppendResult<TypeConfig>>>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
@@ -368,7 +346,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         &mut self,
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> CallResult<VoteResponse<TypeConfig>> {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
         let baseline = self.request_baseline(&request.vote);
@@ -376,7 +354,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let mut response =
             response_with_timeout(self.timeout_with_round_trips(option.hard_ttl()), client.vote(message)).await?;
         self.check_peer_not_rolled_back(&baseline, response.standing.take()).await?;
-        convert::parse_vote_response(response).map_err(|error| malformed_error(&error))
+        convert::parse_vote_response(response).map_err(malformed_error)
     }
 
     /// This override is required, because openraft's default implementation grants every pre-vote.
@@ -384,27 +362,26 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         &mut self,
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> CallResult<VoteResponse<TypeConfig>> {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
         let baseline = self.request_baseline(&request.vote);
         let mut response =
             response_with_timeout(self.timeout_with_round_trips(option.soft_ttl()), client.pre_vote(message)).await?;
         self.check_peer_not_rolled_back(&baseline, response.standing.take()).await?;
-        convert::parse_vote_response(response).map_err(|error| malformed_error(&error))
+        convert::parse_vote_response(response).map_err(malformed_error)
     }
 
     async fn transfer_leader(
         &mut self,
         request: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> CallResult<TransferLeaderResponse<TypeConfig>> {
         let message = convert::wire_transfer_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
-        let response =
-            response_with_timeout(self.timeout_with_round_trips(option.soft_ttl()), client.transfer_leader(message))
-                .await?;
-        convert::parse_transfer_response(response).map_err(|error| malformed_error(&error))
+        let call_timeout = self.timeout_with_round_trips(option.soft_ttl());
+        let response = response_with_timeout(call_timeout, client.transfer_leader(message)).await?;
+        convert::parse_transfer_response(response).map_err(malformed_error)
     }
 
     /// Sends a snapshot, and resumes where an earlier attempt stopped. That attempt may be another leader's, because a snapshot
@@ -422,7 +399,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             closed = cancel => Err(StreamingError::Closed(closed)),
             result = tokio::time::timeout(option.soft_ttl(), send) => match result {
                 Ok(result) => result.map_err(StreamingError::from),
-                Err(elapsed) => Err(StreamingError::from(unreachable_error(&elapsed))),
+                Err(elapsed) => Err(StreamingError::from(unreachable_error(elapsed))),
             },
         }
     }
@@ -434,7 +411,7 @@ impl PeerClient {
         vote: Vote,
         snapshot: Arc<VerifiedSnapshot>,
         last: Option<LogId>,
-    ) -> Result<SnapshotResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> CallResult<SnapshotResponse<TypeConfig>> {
         let mut client = self.client(Lane::Snapshot)?;
         let snapshot_id = Bytes::copy_from_slice(snapshot.id());
         let request = wire::SnapshotProgressRequest { header: Some(self.header()), description: snapshot_id.clone() };
@@ -456,20 +433,16 @@ impl PeerClient {
         let read = reading.await;
         match (installed, read) {
             (Ok(response), _) => {
-                let installed =
-                    convert::parse_install_response(response.into_inner()).map_err(|error| malformed_error(&error))?;
+                let installed = convert::parse_install_response(response.into_inner()).map_err(malformed_error)?;
                 if installed.vote == vote {
-                    self.network.rollback_detector.record_acknowledged_entry(
-                        self.target,
-                        to_stored_vote(&vote),
-                        last.as_ref().map(entry_id),
-                    );
+                    let last = last.as_ref().map(entry_id);
+                    self.network.rollback_detector.record_acknowledged_entry(self.target, to_stored_vote(&vote), last);
                 }
                 Ok(installed)
             }
             // The local error explains more than the receiver's complaint about an incomplete stream.
-            (Err(_), Ok(Err(unsent))) => Err(unreachable_error(&unsent)),
-            (Err(status), _) => Err(unreachable_error(&status)),
+            (Err(_), Ok(Err(unsent))) => Err(unreachable_error(unsent)),
+            (Err(status), _) => Err(unreachable_error(status)),
         }
     }
 }

@@ -60,13 +60,13 @@ pub async fn run_checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Re
 pub async fn run_snapshots(
     consensus: Consensus,
     store: Arc<dyn StateStore>,
-    snapshot_store: Arc<SnapshotStore>,
+    snapshots: Arc<SnapshotStore>,
     entries: u64,
 ) {
     tokio::select! {
         biased;
-        () = request_snapshot_when_due(&consensus, &*store, &snapshot_store, entries) => {}
-        never = replace_damaged_snapshot(&consensus, &store, &snapshot_store) => match never {},
+        () = request_snapshot_when_due(&consensus, &*store, &snapshots, entries) => {}
+        never = replace_damaged_snapshot(&consensus, &store, &snapshots) => match never {},
     }
 }
 
@@ -75,20 +75,21 @@ pub async fn run_snapshots(
 async fn replace_damaged_snapshot(
     consensus: &Consensus,
     store: &Arc<dyn StateStore>,
-    snapshot_store: &Arc<SnapshotStore>,
+    snapshots: &Arc<SnapshotStore>,
 ) -> Infallible {
     let mut pause = CHECKPOINT_PAUSE;
     loop {
         sleep(pause).await;
-        if !snapshot_store.is_damaged() || consensus.disk_space().local_space() > DiskSpace::Enough {
+        if !snapshots.is_damaged() || consensus.disk_space().local_space() > DiskSpace::Enough {
             pause = CHECKPOINT_PAUSE;
             continue;
         }
         warn!(code = "PLT-3104", "the snapshot cannot be read, so this node makes a new one from its rows");
-        let (store, snapshot_store) = (Arc::clone(store), Arc::clone(snapshot_store));
+        let store = Arc::clone(store);
+        let snapshots = Arc::clone(snapshots);
         let rebuild = work::blocking(move || {
             let frozen = store.freeze().map_err(snapshot::Error::State)?;
-            snapshot_store.build(&mut ThrottledScan::new(frozen, work::sleep_blocking))?;
+            snapshots.build(&mut ThrottledScan::new(frozen, work::sleep_blocking))?;
             store.checkpoint().map_err(snapshot::Error::State)
         });
         match rebuild.await {
@@ -103,7 +104,7 @@ async fn replace_damaged_snapshot(
 async fn request_snapshot_when_due(
     consensus: &Consensus,
     store: &dyn StateStore,
-    snapshot_store: &SnapshotStore,
+    snapshots: &SnapshotStore,
     entries: u64,
 ) {
     let mut progress = consensus.watch_applied_progress();
@@ -112,7 +113,7 @@ async fn request_snapshot_when_due(
     loop {
         // A snapshot received from a leader also counts as the last snapshot.
         let last_snapshot =
-            snapshot_store.current().and_then(|snapshot| Some((snapshot.meta().applied?.index, snapshot.meta().rows)));
+            snapshots.current().and_then(|snapshot| Some((snapshot.meta().applied?.index, snapshot.meta().rows)));
         let (last, rows) = last_snapshot.unwrap_or_default().max(last_requested);
         let due = distance();
         let is_due = |progress: &AppliedProgress| {
@@ -135,9 +136,8 @@ async fn request_snapshot_when_due(
         // openraft keeps a number of entries behind a snapshot. If they are batches, that may be the whole log.
         let since = index.saturating_sub(last);
         if since < entries / 4 {
-            let is_made = || consensus.status().snapshot_index >= index;
             let waiting = async {
-                while !is_made() {
+                while consensus.status().snapshot_index < index {
                     sleep(SNAPSHOT_POLL_INTERVAL).await;
                 }
             };

@@ -73,21 +73,16 @@ impl RaftStatus {
         let index = |id: &Option<LogId>| id.as_ref().map_or(0, |id| id.index);
         let membership = metrics.membership_config.membership();
         let voters: Vec<u64> = membership.voter_ids().collect();
-        let silent_for = |id: &u64| {
-            let acked = metrics.heartbeat.as_ref()?.get(id)?.as_ref()?;
-            Some(acked.elapsed())
+        let silent_for = |id: &u64| Some(metrics.heartbeat.as_ref()?.get(id)?.as_ref()?.elapsed());
+        let matched = |id: &u64| {
+            let replication = metrics.replication.as_ref()?;
+            if *id == metrics.id { metrics.last_log_index } else { Some(replication.get(id)?.as_ref()?.index) }
         };
         let members = membership.nodes().map(|(id, member)| MemberStatus {
             id: *id,
             member: member.clone(),
             voter: voters.contains(id),
-            matched: metrics.replication.as_ref().and_then(|replication| {
-                if *id == metrics.id {
-                    metrics.last_log_index
-                } else {
-                    replication.get(id)?.as_ref().map(|matched| matched.index)
-                }
-            }),
+            matched: matched(id),
             silent_for: if *id == metrics.id { None } else { silent_for(id) },
             clock: clocks.get(*id),
         });
@@ -95,8 +90,7 @@ impl RaftStatus {
         let is_alone = voters.len() <= 1;
         let quorum_silent_for =
             metrics.last_quorum_acked.map(|acked| if is_alone { Duration::ZERO } else { acked.elapsed() });
-        let is_leader = metrics.state == ServerState::Leader;
-        let is_leader_alive = if is_leader {
+        let is_leader_alive = if metrics.state == ServerState::Leader {
             is_alone || quorum_silent_for.is_some_and(|silent| silent <= silence_max)
         } else {
             contact.is_some_and(|contact| contact <= silence_max)
@@ -138,6 +132,14 @@ impl RaftStatus {
 
     pub fn member(&self, id: u64) -> Option<&MemberStatus> {
         self.members.iter().find(|member| member.id == id)
+    }
+
+    pub(crate) fn voters(&self) -> impl Iterator<Item = &MemberStatus> {
+        self.members.iter().filter(|member| member.voter)
+    }
+
+    pub(crate) fn voter_ids(&self) -> impl Iterator<Item = u64> {
+        self.voters().map(|member| member.id)
     }
 
     /// How many entries a member is behind this leader; `None` where that is not known.

@@ -30,9 +30,8 @@ pub(super) async fn respond_to_hello(
     // A suspended or refused caller's link reports are not trusted.
     let now = std::time::Instant::now();
     if is_active && objection.is_none() {
-        consensus
-            .reachability()
-            .merge_reports(parse_link_reports(request.links), consensus.round_trips().earliest_send_time(from, now));
+        let sent_at = consensus.round_trips().earliest_send_time(from, now);
+        consensus.reachability().merge_reports(parse_link_reports(request.links), sent_at);
         if let Ok(source) = connection.from.parse() {
             consensus.reachability().record_caller_ip(from, source);
         }

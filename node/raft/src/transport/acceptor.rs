@@ -7,7 +7,7 @@
 //! tunnel ─┘                                                                   └► asks for a tunnel ─► `tunnels`
 //! ```
 
-use super::identity::{PeerIdentity, PresentedChain};
+use super::identity::PeerIdentity;
 use super::plane::Plane;
 use super::quota::{QuotaPermit, Quotas};
 use super::tls::ServerTls;
@@ -18,8 +18,8 @@ use std::fmt;
 use std::io::{self, IoSlice};
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -363,7 +363,7 @@ impl HandshakeContext {
         permit: OwnedSemaphorePermit,
         quota_permit: QuotaPermit<IpAddr>,
     ) {
-        let connection = match tokio::time::timeout(self.timeout, self.handshake(tcp, remote_addr)).await {
+        let (stream, mut peer) = match tokio::time::timeout(self.timeout, self.handshake(tcp, remote_addr)).await {
             Err(_) => {
                 self.counters.timed_out.fetch_add(1, Ordering::Relaxed);
                 debug!("handshake timed out");
@@ -376,7 +376,7 @@ impl HandshakeContext {
             }
             Ok(Ok(connection)) => connection,
         };
-        let (stream, mut peer) = connection;
+
         let (_, session) = stream.get_ref();
         let wants_tunnel = session.alpn_protocol() == Some(ALPN_TUNNEL);
         let revocable = RevocableStream::new(stream, peer.presented_chain.chain.first(), self.tls.revocations());
@@ -417,16 +417,6 @@ impl HandshakeContext {
         let first = chain.first().ok_or_else(|| invalid("the caller has no certificate".into()))?;
         let leaf =
             Leaf::from_der(first).map_err(|error| invalid(Box::<dyn std::error::Error + Send + Sync>::from(error)))?;
-        let peer = PeerIdentity {
-            identity: leaf.identity.clone(),
-            actor_id: leaf.identity.actor_id(),
-            not_after: leaf.not_after,
-            fingerprint: leaf.fingerprint,
-            leaf: Arc::new(leaf),
-            remote_addr,
-            presented_chain: Arc::new(PresentedChain { chain, generation: AtomicU64::new(generation) }),
-            open: Weak::new(),
-        };
-        Ok((stream, peer))
+        Ok((stream, PeerIdentity::new(leaf, chain, generation, remote_addr)))
     }
 }

@@ -9,6 +9,7 @@
 //!
 //! Large messages may use only seven eighths of a budget, so a program with stuck uploads can still book.
 
+use crate::locked::Locked as _;
 use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame};
 use plantao_net::transport::MESSAGE_BYTES_MAX;
@@ -16,7 +17,7 @@ use plantao_proto::refusal::{refusal_status, unknown_outcome_status};
 use plantao_text::code;
 use std::collections::BTreeMap;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 use tonic::body::Body;
 use tonic::{Code, Status};
@@ -75,7 +76,7 @@ impl RequestMemoryBudget {
     /// The caller has too many streams, or the budget is exhausted.
     #[allow(clippy::result_large_err)]
     pub fn charge_long_lived_stream(&self, caller: CallerId, body: Body) -> Result<Body, Status> {
-        let mut streams = self.streams.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut streams = self.streams.locked();
         streams.retain(|_, token| Arc::strong_count(token) > 1);
         let token = streams.entry(caller).or_default();
         if Arc::strong_count(token) > STREAMS_MAX {
@@ -104,7 +105,7 @@ impl MemoryCharge {
     /// Changes the charge to `bytes`, and returns `false` if the budget has no room. Lowering a charge always succeeds.
     fn try_set_bytes(&mut self, bytes: usize) -> bool {
         let BudgetLimits { identity_bytes, total_bytes } = self.budget.limits;
-        let mut used = self.budget.used.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut used = self.budget.used.locked();
         let caller_bytes = used.by_caller.get(&self.caller).copied().unwrap_or(0) - self.bytes + bytes;
         let total = used.total - self.bytes + bytes;
         let usable_limit =

@@ -31,6 +31,20 @@ pub struct PeerIdentity {
 }
 
 impl PeerIdentity {
+    /// `leaf` is the first certificate of `chain`, which was checked under the roots of `generation`.
+    pub(super) fn new(leaf: Leaf, chain: Vec<CertificateDer<'static>>, generation: u64, from: SocketAddr) -> Self {
+        Self {
+            identity: leaf.identity.clone(),
+            actor_id: leaf.identity.actor_id(),
+            not_after: leaf.not_after,
+            fingerprint: leaf.fingerprint,
+            leaf: Arc::new(leaf),
+            remote_addr: from,
+            presented_chain: Arc::new(PresentedChain { chain, generation: AtomicU64::new(generation) }),
+            open: Weak::new(),
+        }
+    }
+
     /// Returns a function that reports whether the connection is still open.
     pub fn connection_liveness_check(&self) -> impl Fn() -> bool + Send + Sync + use<> {
         let open = Weak::clone(&self.open);
@@ -51,16 +65,7 @@ impl PeerIdentity {
         let chain: Vec<_> = chain.into_iter().map(CertificateDer::from).collect();
         let none = CertificateDer::from(Vec::new());
         let leaf = Leaf::from_der(chain.first().unwrap_or(&none))?;
-        Ok(Self {
-            identity: leaf.identity.clone(),
-            actor_id: leaf.identity.actor_id(),
-            not_after: leaf.not_after,
-            fingerprint: leaf.fingerprint,
-            leaf: Arc::new(leaf),
-            remote_addr: self.remote_addr,
-            presented_chain: Arc::new(PresentedChain { chain, generation: AtomicU64::new(NEVER_CHECKED) }),
-            open: Weak::clone(&self.open),
-        })
+        Ok(Self { open: Weak::clone(&self.open), ..Self::new(leaf, chain, NEVER_CHECKED, self.remote_addr) })
     }
 }
 

@@ -9,7 +9,7 @@
 //! This module knows nothing of callers or RPCs.
 
 use super::pending_files::{finish_interrupted_replacement, pending_path, sync_directory};
-use super::reload::{ReloadError, ReloadPart, TlsReloader};
+use super::reload::{ReloadError, ReloadPart, TlsReloader, is_revoked};
 use super::tls::{PreparedServerTls, prepare_server_tls};
 use plantao_net::pki::KeyWithCsr;
 use plantao_net::system::key_store;
@@ -71,13 +71,7 @@ pub enum InstallError {
     },
     /// The files were written, but the reload that followed rejected them.
     #[error("{}", Phrase("code-CERTIFICATE_NOT_SAVED.reload"))]
-    Reload(#[source] Arc<ReloadError>),
-}
-
-impl From<Arc<ReloadError>> for InstallError {
-    fn from(error: Arc<ReloadError>) -> Self {
-        Self::Reload(error)
-    }
+    Reload(#[from] Arc<ReloadError>),
 }
 
 impl InstallError {
@@ -123,7 +117,7 @@ impl TlsReloader {
             if new.not_after <= current.leaf().not_after {
                 return Err(InstallError::NoLaterExpiry);
             }
-            if credentials.certified_key().cert.first().is_some_and(|leaf| self.revocations.is_revoked(leaf)) {
+            if is_revoked(&credentials, &self.revocations) {
                 return Err(InstallError::Revoked);
             }
             self.try_server_tls(&credentials, now)?;
@@ -152,9 +146,7 @@ impl TlsReloader {
             if let Some(node) = self.server().first_node_rejected_by(&prepared, now) {
                 return Err(InstallError::WouldDisconnectNode { node });
             }
-            let path = pending_path(&self.paths.roots);
-            write_synced(&path, roots, 0o644)?;
-            rename_synced(&path, &self.paths.roots)
+            replace_public_file(&self.paths.roots, roots)
         })
     }
 
@@ -169,9 +161,7 @@ impl TlsReloader {
             let list = RevocationList::from_pem(lists, roots).map_err(InstallError::Revocations)?;
             list.check_validity_has_begun(unix_seconds(self.now())).map_err(InstallError::Revocations)?;
             list.check_may_replace(&self.revocations.current(), roots).map_err(InstallError::Revocations)?;
-            let path = pending_path(&self.revoked);
-            write_synced(&path, lists, 0o644)?;
-            rename_synced(&path, &self.revoked)?;
+            replace_public_file(&self.revoked, lists)?;
             Ok(Arc::new(list))
         })
     }
@@ -189,6 +179,12 @@ pub fn replace_credentials(paths: &CredentialsPaths, key: &[u8], certificate: &[
     write_synced(&certificate_next, certificate, 0o644)?;
     rename_synced(&key_next, &key_store::resolve_write_path(&paths.key))?;
     rename_synced(&certificate_next, &paths.certificate)
+}
+
+fn replace_public_file(path: &Path, bytes: &[u8]) -> Result<(), InstallError> {
+    let pending = pending_path(path);
+    write_synced(&pending, bytes, 0o644)?;
+    rename_synced(&pending, path)
 }
 
 fn read_file(path: &Path) -> Result<Vec<u8>, InstallError> {
@@ -216,9 +212,7 @@ fn write_synced(path: &Path, bytes: &[u8], mode: u32) -> Result<(), InstallError
 }
 
 fn rename_synced(from: &Path, to: &Path) -> Result<(), InstallError> {
-    let renaming = || {
-        fs::rename(from, to)?;
-        sync_directory(to)
-    };
-    renaming().map_err(|source| InstallError::Write { path: to.to_owned(), source })
+    fs::rename(from, to)
+        .and_then(|()| sync_directory(to))
+        .map_err(|source| InstallError::Write { path: to.to_owned(), source })
 }

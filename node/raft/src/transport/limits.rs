@@ -52,13 +52,10 @@ impl ServerLimits {
             Plane::Admin => Self {
                 streams_max: 32,
                 request_timeout: Some(Duration::from_secs(120)),
-                keep_alive_interval: Duration::from_secs(20),
-                keep_alive_timeout: Duration::from_secs(10),
                 connection_age,
                 stream_window_bytes: 256 << 10,
                 connection_window_bytes: 1 << 20,
-                pending_reset_streams_max: 20,
-                error_reset_streams_max: 100,
+                ..Self::for_plane(Plane::Public)
             },
             Plane::Peer => Self {
                 streams_max: 4096,

@@ -5,6 +5,7 @@
 
 use super::ROUND_TRIP_MAX;
 use super::tunnels::{RouteKind, Tunnels};
+use crate::locked::Locked as _;
 use plantao_net::transport::{
     BoxedFuture, ChannelError, ChannelOptions, ClientTls, ConnectError, ConnectTarget, ExpectedServer,
     channel_with_dialer, connect,
@@ -13,7 +14,7 @@ use plantao_node_base::work;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::task::AbortHandle;
 use tonic::transport::Channel;
@@ -91,7 +92,7 @@ struct CachedChannel {
 
 impl CachedChannel {
     fn route(&self) -> RouteKind {
-        *self.route.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.route.locked()
     }
 }
 
@@ -160,7 +161,7 @@ impl PeerChannels {
 
     /// Sends all later calls for `node` to `address`, overriding the address that a caller passes.
     pub fn set_node_address(&self, node: u64, address: &str) {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.locked();
         if open.found_addresses.get(&node).is_none_or(|known_address| known_address != address) {
             open.found_addresses.insert(node, address.to_owned());
         }
@@ -182,14 +183,12 @@ impl PeerChannels {
         lane: Lane,
     ) -> Result<(Channel, Arc<K>), ChannelError> {
         self.with_cached_channel(node, address, lane, |cached| {
-            let attached =
-                cached.attached.iter().find_map(|attached| Arc::clone(attached).downcast::<K>().ok()).unwrap_or_else(
-                    || {
-                        let attached = Arc::<K>::default();
-                        cached.attached.push(attached.clone());
-                        attached
-                    },
-                );
+            let known = cached.attached.iter().find_map(|attached| Arc::clone(attached).downcast::<K>().ok());
+            let attached = known.unwrap_or_else(|| {
+                let attached = Arc::<K>::default();
+                cached.attached.push(attached.clone());
+                attached
+            });
             (cached.channel.clone(), attached)
         })
     }
@@ -201,21 +200,20 @@ impl PeerChannels {
         if self.tunnels.route(node) != RouteKind::Direct {
             return false;
         }
-        let found_address =
-            self.open.lock().unwrap_or_else(PoisonError::into_inner).found_addresses.get(&node).cloned();
+        let found_address = self.open.locked().found_addresses.get(&node).cloned();
         let address = self.routes.get(&node).or(found_address.as_ref()).map_or(address, String::as_str);
         self.tunnels.tls().refuses_connections(address, time_max).await
     }
 
     /// Returns the route of the latest connection to `node` on this lane.
     pub fn route(&self, node: u64, lane: Lane) -> RouteKind {
-        let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let open = self.open.locked();
         open.channels.get(&(node, lane)).map_or_else(|| self.tunnels.route(node), CachedChannel::route)
     }
 
     /// The nodes to which some lane takes a detour, each with its address.
     pub fn detoured_nodes(&self) -> BTreeMap<u64, String> {
-        let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let open = self.open.locked();
         let detoured_nodes = open.channels.iter().filter(|(_, channel)| channel.route() != RouteKind::Direct);
         detoured_nodes.map(|((node, _), channel)| (*node, channel.address.clone())).collect()
     }
@@ -228,7 +226,7 @@ impl PeerChannels {
 
     /// Closes the channels to `node` whose route is worse than `route`, once the calls on them have ended.
     pub fn switch_route(&self, node: u64, route: RouteKind) {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.locked();
         open.channels.retain(|(id, _), channel| *id != node || channel.route() <= route);
         self.tunnels.record_route(node, route);
     }
@@ -242,7 +240,7 @@ impl PeerChannels {
     ) -> Result<T, ChannelError> {
         let generation = self.tunnels.tls().generation();
         let has_long_ping_timeout = self.tunnels.round_trips().to_peer(node) > PING_ROUND_TRIP_MAX;
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.locked();
         let OpenChannels { channels: channels_by_lane, found_addresses } = &mut *open;
         let address = self.routes.get(&node).or_else(|| found_addresses.get(&node)).map_or(address, String::as_str);
         if let Some(cached) = channels_by_lane.get_mut(&(node, lane))
@@ -257,14 +255,8 @@ impl PeerChannels {
         let route = Arc::new(Mutex::new(self.tunnels.route(node)));
         let channel =
             self.open_channel(node, address, lane.options_for_latency(has_long_ping_timeout), Arc::clone(&route))?;
-        let mut entry = CachedChannel {
-            address: address.to_owned(),
-            generation,
-            has_long_ping_timeout,
-            channel,
-            route,
-            attached: Vec::new(),
-        };
+        let address = address.to_owned();
+        let mut entry = CachedChannel { address, generation, has_long_ping_timeout, channel, route, attached: vec![] };
         let result = access(&mut entry);
         channels_by_lane.insert((node, lane), entry);
         Ok(result)
@@ -290,7 +282,7 @@ impl PeerChannels {
             // enough.
             let dialling = work::spawn(async move {
                 let (connection, route) = tunnels.dial(node, &dial_address, &options).await?;
-                *used_route.lock().unwrap_or_else(PoisonError::into_inner) = route;
+                *used_route.locked() = route;
                 Ok(connection)
             });
             let guard = AbortOnDrop { task: dialling.abort_handle() };
@@ -304,7 +296,7 @@ impl PeerChannels {
 
     /// Closes the channels to a node that was removed, once the calls on them have ended.
     pub fn forget_node(&self, node: u64) {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.locked();
         open.channels.retain(|(id, _), _| *id != node);
         open.found_addresses.remove(&node);
     }

@@ -39,14 +39,10 @@ impl Plane {
     /// Whether the identity may use this plane. A node without an id is admitted to [`Plane::Peer`], but the layer lets it reach
     /// only the join service.
     pub fn admits(self, identity: &Identity) -> bool {
+        use ClientRole::{Auditor, Dpo, Manager, Operator};
         match self {
             Self::Public => identity.role().is_some(),
-            Self::Admin => {
-                matches!(
-                    identity.role(),
-                    Some(ClientRole::Operator | ClientRole::Auditor | ClientRole::Dpo | ClientRole::Manager)
-                )
-            }
+            Self::Admin => matches!(identity.role(), Some(Operator | Auditor | Dpo | Manager)),
             Self::Peer => identity.is_node(),
         }
     }
@@ -134,10 +130,7 @@ impl PlaneLayer {
     pub(super) fn check_certificate(&self, peer: &PeerIdentity) -> Result<(), Status> {
         let now = self.tls.admissions().time_floor().raise_to_floor(system_time(self.clock.now()));
         if unix_seconds(now) > peer.not_after {
-            return Err(localized_status(
-                tonic::Code::Unauthenticated,
-                Phrase("raft-certificate-expired-while-connected"),
-            ));
+            return Err(localized_status(Code::Unauthenticated, Phrase("raft-certificate-expired-while-connected")));
         }
         self.tls.reverify_if_roots_changed(peer, now).map_err(|_| {
             Status::unauthenticated(

@@ -1,7 +1,9 @@
 //! A quota for each caller, so that no single one takes all of a limited resource.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
+
+use crate::locked::Locked as _;
 
 /// Counts the connections, handshakes, tunnels or watches of each key, up to `max`.
 pub struct Quotas<K: Ord> {
@@ -21,7 +23,7 @@ impl<K: Ord + Copy> Quotas<K> {
     }
 
     pub fn try_acquire(quotas: &Arc<Self>, key: K) -> Option<QuotaPermit<K>> {
-        let mut counts = quotas.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = quotas.counts.locked();
         let count = counts.get(&key).copied().unwrap_or(0);
         if count >= quotas.max {
             return None;
@@ -33,7 +35,7 @@ impl<K: Ord + Copy> Quotas<K> {
 
 impl<K: Ord> Drop for QuotaPermit<K> {
     fn drop(&mut self) {
-        let mut counts = self.quotas.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.quotas.counts.locked();
         if let Some(count) = counts.get_mut(&self.key) {
             *count -= 1;
             if *count == 0 {

@@ -11,6 +11,7 @@
 use super::pending_files::finish_interrupted_replacement;
 use super::system_time;
 use super::tls::{PreparedServerTls, ServerTls, ServerTlsError, prepare_server_tls};
+use crate::locked::Locked as _;
 use plantao_net::identity::Identity;
 use plantao_net::transport::{
     ClientTls, Credentials, CredentialsError, CredentialsPaths, REVOCATION_BYTES_MAX, RevocationError, RevocationList,
@@ -22,7 +23,7 @@ use std::fmt;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 use tracing::{error, info};
@@ -145,25 +146,16 @@ impl fmt::Debug for TlsReloader {
 }
 
 impl TlsReloader {
-    /// As [`Self::start_with_revocation_file`], with the revocation list in [`REVOKED_FILE`] beside the roots.
+    /// As [`Self::start_with_time_floor`], without a floor, and with the revocation list in [`REVOKED_FILE`] beside the roots.
     pub fn start(paths: CredentialsPaths, versions: TlsVersions, clock: SharedClock) -> Result<Arc<Self>, ReloadError> {
         let revoked = paths.roots.with_file_name(REVOKED_FILE);
-        Self::start_with_revocation_file(paths, revoked, versions, clock)
+        Self::start_with_time_floor(None, paths, revoked, versions, clock)
     }
 
     /// Loads the files for the first time; a node does not start with invalid ones. The file at `revoked` may be absent. A list
     /// past its next update stays in force, and a list of an untrusted root is only reported. Neither prevents the start, because
     /// a stopped node protects nobody. Blocks for four small reads.
-    pub fn start_with_revocation_file(
-        paths: CredentialsPaths,
-        revoked: PathBuf,
-        versions: TlsVersions,
-        clock: SharedClock,
-    ) -> Result<Arc<Self>, ReloadError> {
-        Self::start_with_time_floor(None, paths, revoked, versions, clock)
-    }
-
-    /// As [`Self::start_with_revocation_file`], for a node that has saved a time which a majority `confirmed`.
+    /// `confirmed` is a saved time that a majority agreed on.
     pub fn start_with_time_floor(
         confirmed: Option<SystemTime>,
         paths: CredentialsPaths,
@@ -177,9 +169,8 @@ impl TlsReloader {
                 .map_err(ReloadError::Credentials)?;
         let credentials = Arc::new(credentials);
         let revocations = Revocations::default();
-        match read_revocation_file(&revoked)?
-            .map(|bytes| RevocationList::from_pem(&bytes, credentials.root_certificates()))
-        {
+        let bytes = read_revocation_file(&revoked)?;
+        match bytes.map(|bytes| RevocationList::from_pem(&bytes, credentials.root_certificates())) {
             Some(Ok(list)) => revocations.replace(Arc::new(list)),
             Some(Err(RevocationError::Foreign)) | None => {}
             Some(Err(error)) => return Err(ReloadError::Revocations(error)),
@@ -250,7 +241,7 @@ impl TlsReloader {
     /// Reads the files, and swaps them in if they are new and valid. Blocks for four small reads. The credentials and the
     /// revocation list are reloaded independently, and each keeps its current value after an error.
     pub fn reload(&self) -> Result<ReloadOutcome, Arc<ReloadError>> {
-        let mut history = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut history = self.reloading.locked();
         let (credentials, list) = self.reload_credentials_and_list(&mut history);
         match (credentials?, list?) {
             (ReloadOutcome::Unchanged, ReloadOutcome::Unchanged) => Ok(ReloadOutcome::Unchanged),
@@ -259,15 +250,12 @@ impl TlsReloader {
     }
 
     /// Runs `change` while no reload runs, then reloads. Returns the result of `change` only if the reload accepted `part`.
-    pub(super) fn change_and_reload<T, E>(
+    pub(super) fn change_and_reload<T, E: From<Arc<ReloadError>>>(
         &self,
         part: ReloadPart,
         change: impl FnOnce() -> Result<T, E>,
-    ) -> Result<T, E>
-    where
-        E: From<Arc<ReloadError>>,
-    {
-        let mut history = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+    ) -> Result<T, E> {
+        let mut history = self.reloading.locked();
         let changed = change()?;
         let (credentials, list) = self.reload_credentials_and_list(&mut history);
         match part {
@@ -346,11 +334,7 @@ impl TlsReloader {
     fn load_revocation_list(&self) -> Result<ReloadOutcome, ReloadError> {
         let current = self.revocations.current();
         let Some(bytes) = read_revocation_file(&self.revoked)? else {
-            return if current.crl_number() == 0 {
-                Ok(ReloadOutcome::Unchanged)
-            } else {
-                Err(ReloadError::RevocationsGone)
-            };
+            return (current.crl_number() == 0).then_some(ReloadOutcome::Unchanged).ok_or(ReloadError::RevocationsGone);
         };
         let credentials = self.client.credentials();
         let roots = credentials.root_certificates();
@@ -396,9 +380,8 @@ impl TlsReloader {
             return Err(ReloadError::IdentityChanged);
         }
         let prepared =
-            prepare_server_tls(&credentials, self.versions, &self.revocations, self.server().admissions(), now)
-                .map_err(ReloadError::Server)?;
-        Ok(Some((credentials, prepared)))
+            prepare_server_tls(&credentials, self.versions, &self.revocations, self.server.admissions(), now);
+        Ok(Some((credentials, prepared.map_err(ReloadError::Server)?)))
     }
 }
 
@@ -415,14 +398,12 @@ fn read_revocation_file(path: &Path) -> Result<Option<Vec<u8>>, ReloadError> {
     Ok(Some(bytes))
 }
 
-fn is_revoked(credentials: &Credentials, revocations: &Revocations) -> bool {
+pub(super) fn is_revoked(credentials: &Credentials, revocations: &Revocations) -> bool {
     credentials.certified_key().cert.first().is_some_and(|leaf| revocations.is_revoked(leaf))
 }
 
 /// Records `error` in `last`, and returns whether it differs from the previous failure.
 fn record_failure_if_new(last: &mut Option<String>, error: &ReloadError) -> bool {
     let text = format!("{error:?}");
-    let is_new = last.as_ref() != Some(&text);
-    *last = Some(text);
-    is_new
+    last.replace(text) != *last
 }

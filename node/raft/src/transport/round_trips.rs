@@ -1,9 +1,11 @@
 //! Round-trip times to other nodes, which extend timeouts on high-latency links. The Hellos of `consensus` measure them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::Instant;
+
+use crate::locked::Locked as _;
 
 /// Round trips are capped at this value, so that timeouts cannot grow without bound.
 pub const ROUND_TRIP_MAX: Duration = Duration::from_secs(2);
@@ -42,13 +44,13 @@ impl RoundTrips {
 
     /// The longest round trip that this node has measured itself.
     pub fn longest_measured_ms(&self) -> u32 {
-        let longest = self.table().values().map(|(trips, _)| trips.own).max().unwrap_or_default();
+        let longest = self.by_peer.locked().values().map(|(trips, _)| trips.own).max().unwrap_or_default();
         u32::try_from(longest.as_millis()).unwrap_or(u32::MAX)
     }
 
     /// Returns the round trip to `peer`, or zero on a low-latency link.
     pub fn to_peer(&self, peer: u64) -> Duration {
-        zero_if_negligible(self.table().get(&peer).map(|(trips, _)| trips.own))
+        zero_if_negligible(self.by_peer.locked().get(&peer).map(|(trips, _)| trips.own))
     }
 
     /// Returns the earliest time at which `peer` may have sent a message that arrives `now`. Without this correction, two nodes
@@ -59,11 +61,11 @@ impl RoundTrips {
 
     /// Returns the longest round trip between any two nodes, or zero if all links have low latency.
     pub fn longest(&self) -> Duration {
-        zero_if_negligible(self.table().values().map(|(trips, _)| trips.own.max(trips.reported)).max())
+        zero_if_negligible(self.by_peer.locked().values().map(|(trips, _)| trips.own.max(trips.reported)).max())
     }
 
     fn update_peer(&self, peer: u64, change: impl FnOnce(&mut PeerRoundTrips)) {
-        let mut table = self.table();
+        let mut table = self.by_peer.locked();
         let now = Instant::now();
         table.retain(|_, (_, at)| now < *at + MEASUREMENT_TTL);
         if table.len() < plantao_node_types::limits::MEMBERS_MAX || table.contains_key(&peer) {
@@ -71,10 +73,6 @@ impl RoundTrips {
             change(trips);
             *at = now;
         }
-    }
-
-    fn table(&self) -> MutexGuard<'_, BTreeMap<u64, (PeerRoundTrips, Instant)>> {
-        self.by_peer.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -4,6 +4,7 @@
 
 use super::AdmissionLists;
 use super::identity::{PeerIdentity, PresentedChain};
+use crate::locked::Locked as _;
 use plantao_net::identity::Slug;
 use plantao_net::transport::tunnel::ALPN_TUNNEL;
 use plantao_net::transport::{
@@ -89,14 +90,9 @@ impl ServerTls {
     ) -> Result<Self, ServerTlsError> {
         let admissions = AdmissionLists::default();
         let current = RwLock::new(prepare_server_tls(credentials, versions, &revocations, &admissions, now)?);
-        let shared = Arc::new(ServerTlsState {
-            current,
-            generation: AtomicU64::new(0),
-            revocations,
-            admissions,
-            open: Mutex::default(),
-        });
-        Ok(Self { shared })
+        let generation = AtomicU64::new(0);
+        let state = ServerTlsState { current, generation, revocations, admissions, open: Mutex::default() };
+        Ok(Self { shared: Arc::new(state) })
     }
 
     pub fn admissions(&self) -> &AdmissionLists {
@@ -126,7 +122,7 @@ impl ServerTls {
 
     /// Remembers a connection's certificate chain for as long as the connection is open.
     pub(super) fn track_open_connection(&self, presented: &Arc<PresentedChain>) {
-        let mut open = self.shared.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.shared.open.locked();
         // Prune only when the vector is full and about to double. This bounds it by twice the connections of all planes.
         if open.len() == open.capacity() {
             open.retain(|presented| presented.strong_count() > 0);
@@ -136,10 +132,7 @@ impl ServerTls {
 
     /// Returns a connected node whose certificate is valid under the current configuration, but not under `prepared`.
     pub(super) fn first_node_rejected_by(&self, prepared: &PreparedServerTls, now: SystemTime) -> Option<u64> {
-        let open: Vec<Arc<PresentedChain>> = {
-            let open = self.shared.open.lock().unwrap_or_else(PoisonError::into_inner);
-            open.iter().filter_map(Weak::upgrade).collect()
-        };
+        let open: Vec<Arc<PresentedChain>> = self.shared.open.locked().iter().filter_map(Weak::upgrade).collect();
         let verifier = Arc::clone(&self.shared.current.read().unwrap_or_else(PoisonError::into_inner).verifier);
         open.iter().find_map(|presented| {
             let (leaf, intermediates) = presented.chain.split_first()?;
@@ -178,7 +171,7 @@ pub(super) fn prepare_server_tls(
         return Err(ServerTlsError::NotANode);
     }
     let certified = credentials.certified_key();
-    check_valid_for_server(credentials, &certified.cert, now).map_err(ServerTlsError::NotForServers)?;
+    check_valid_for_server(credentials, now).map_err(ServerTlsError::NotForServers)?;
     let webpki = WebPkiClientVerifier::builder_with_provider(credentials.roots(), crypto_provider())
         .build()
         .map_err(ServerTlsError::Roots)?;
@@ -210,21 +203,14 @@ impl ResolvesServerCert for SniCertResolver {
         let is_called = |gateway_key: &GatewayCertificate| {
             hello.server_name().is_some_and(|name| name.eq_ignore_ascii_case(&gateway_key.name))
         };
-        Some(
-            self.admissions
-                .gateway_key()
-                .filter(is_called)
-                .map_or_else(|| Arc::clone(&self.own), |gateway_key| gateway_key.certified),
-        )
+        let gateway_key = self.admissions.gateway_key().filter(is_called);
+        Some(gateway_key.map_or_else(|| Arc::clone(&self.own), |gateway_key| gateway_key.certified))
     }
 }
 
-fn check_valid_for_server(
-    credentials: &Credentials,
-    chain: &[CertificateDer<'_>],
-    now: SystemTime,
-) -> Result<(), Error> {
-    let (leaf, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
+fn check_valid_for_server(credentials: &Credentials, now: SystemTime) -> Result<(), Error> {
+    let certified = credentials.certified_key();
+    let (leaf, intermediates) = certified.cert.split_first().ok_or(Error::NoCertificatesPresented)?;
     let algorithms = crypto_provider().signature_verification_algorithms.all;
     let parsed = ParsedCertificate::try_from(leaf)?;
     verify_server_cert_signed_by_trust_anchor(&parsed, &credentials.roots(), intermediates, unix_time(now), algorithms)

@@ -4,28 +4,30 @@
 //! unit reads, so the leader's uplink would grow with the square of the members.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::locked::Locked as _;
+
 /// Knows when each learner may get its next heartbeat. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(in crate::consensus) struct LearnerHeartbeats {
+pub(crate) struct LearnerHeartbeats {
     by_learner: Arc<Mutex<BTreeMap<u64, Instant>>>,
 }
 
 impl LearnerHeartbeats {
     /// Replaces the set of learners. A promoted learner misses some heartbeats until the next call of this method. That may delay
     /// a read, but never confirms a read wrongly.
-    pub(in crate::consensus) fn set_learners(&self, learners: impl Iterator<Item = u64>, now: Instant) {
-        let mut due = self.due_times();
+    pub(crate) fn set_learners(&self, learners: impl Iterator<Item = u64>, now: Instant) {
+        let mut due = self.by_learner.locked();
         *due = learners.map(|learner| (learner, due.get(&learner).copied().unwrap_or(now))).collect();
     }
 
     /// Whether to send this heartbeat to `target`. `interval` is the time between regular heartbeats.
-    pub(in crate::consensus) fn should_send(&self, target: u64, interval: Duration, now: Instant) -> bool {
-        match self.due_times().get_mut(&target) {
+    pub(crate) fn should_send(&self, target: u64, interval: Duration, now: Instant) -> bool {
+        match self.by_learner.locked().get_mut(&target) {
             Some(due) if now < *due => false,
             Some(due) => {
                 // Less than the interval, so that no regular heartbeat of an idle leader is left out.
@@ -34,10 +36,6 @@ impl LearnerHeartbeats {
             }
             None => true,
         }
-    }
-
-    fn due_times(&self) -> MutexGuard<'_, BTreeMap<u64, Instant>> {
-        self.by_learner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -76,7 +76,7 @@ pub enum DecodeEntryError {
     Membership(#[source] serde_json::Error),
 }
 
-pub(in crate::consensus) fn encode_payload(payload: &EntryPayload) -> io::Result<Bytes> {
+pub(crate) fn encode_payload(payload: &EntryPayload) -> io::Result<Bytes> {
     let proposal_bytes = if let EntryPayload::Normal(proposal) = payload { proposal.payload.len() } else { 0 };
     let mut bytes = BytesMut::with_capacity(2 + proposal_bytes);
     bytes.put_u8(PAYLOAD_VERSION);
@@ -106,10 +106,8 @@ pub fn proposal_in_payload(payload: &Bytes) -> Result<Option<Bytes>, DecodeEntry
 }
 
 /// Decodes a payload, and never panics on any input. A proposal shares the input's bytes instead of copying them.
-pub(in crate::consensus) fn decode_payload(bytes: &Bytes) -> Result<EntryPayload, DecodeEntryError> {
-    let &[version, kind, ref content @ ..] = bytes.as_ref() else {
-        return Err(DecodeEntryError::Short);
-    };
+pub(crate) fn decode_payload(bytes: &Bytes) -> Result<EntryPayload, DecodeEntryError> {
+    let &[version, kind, ref content @ ..] = bytes.as_ref() else { return Err(DecodeEntryError::Short) };
     match (version, kind) {
         (PAYLOAD_VERSION, KIND_BLANK) if content.is_empty() => Ok(EntryPayload::Blank),
         (PAYLOAD_VERSION, KIND_BLANK) => Err(DecodeEntryError::NotBlank),
@@ -122,7 +120,7 @@ pub(in crate::consensus) fn decode_payload(bytes: &Bytes) -> Result<EntryPayload
     }
 }
 
-pub(in crate::consensus) fn entry_id(id: &LogId) -> EntryId {
+pub(crate) fn entry_id(id: &LogId) -> EntryId {
     EntryId { term: id.leader_id.term, node: id.leader_id.node_id, index: id.index }
 }
 
@@ -130,7 +128,7 @@ fn log_id(id: EntryId) -> LogId {
     LogId { leader_id: LeaderId { term: id.term, node_id: id.node }, index: id.index }
 }
 
-pub(in crate::consensus) fn to_stored_vote(vote: &Vote) -> StoredVote {
+pub(crate) fn to_stored_vote(vote: &Vote) -> StoredVote {
     StoredVote { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
 }
 
@@ -205,9 +203,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
         let store = self.clone();
         let pieces = stream::try_unfold((store, to_range(&range)), |(store, range)| async move {
             let entries = store.read_entries(range.clone(), Some(APPEND_BYTES_MAX)).await?;
-            let Some(last) = entries.last() else {
-                return Ok::<_, io::Error>(None);
-            };
+            let Some(last) = entries.last() else { return Ok::<_, io::Error>(None) };
             let rest = last.log_id.index.saturating_add(1)..range.end;
             Ok(Some((stream::iter(entries.into_iter().map(Ok)), (store, rest))))
         });

@@ -8,7 +8,7 @@
 //! followers' work on them, mostly applying rows, takes CPU time from the leader's answer. Raft itself is unchanged:
 //! the node only polls for its next request a little later.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures_util::{Stream, StreamExt, stream};
@@ -23,6 +23,7 @@ use super::raft_config::Timers;
 use super::state_machine::StateMachineAdapter;
 use super::types::{Raft, TypeConfig};
 use crate::consensus::disk::timer::DiskTimer;
+use crate::locked::Locked as _;
 use crate::transport::RoundTrips;
 
 /// Longest delay of the commit index. A follower applies entries that no reader waits for at most this much later.
@@ -40,9 +41,9 @@ struct PacerState {
 #[derive(Clone, Debug, Default)]
 pub struct ReplicationPacer {
     state: watch::Sender<PacerState>,
-    pub(in crate::consensus) learners: LearnerHeartbeats,
-    pub(in crate::consensus) disk: DiskTimer,
-    pub(in crate::consensus) round_trips: RoundTrips,
+    pub(crate) learners: LearnerHeartbeats,
+    pub(crate) disk: DiskTimer,
+    pub(crate) round_trips: RoundTrips,
     /// The term in which this leader sends no appends, and the end of that silence.
     append_pause: Arc<Mutex<Option<(u64, Instant)>>>,
     majority_check: Arc<OnceLock<MajorityAckCheck>>,
@@ -65,7 +66,7 @@ impl ReplicationPacer {
         Self { round_trips, ..Self::default() }
     }
 
-    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>, timers: Timers) {
+    pub(crate) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>, timers: Timers) {
         let metrics = raft.metrics();
         let age_max = timers.heartbeat() * 12 / 5;
         let is_acknowledged =
@@ -74,31 +75,31 @@ impl ReplicationPacer {
     }
 
     /// Whether this node leads, and a majority has answered one of its last two heartbeats.
-    pub(in crate::consensus) fn has_recent_majority_ack(&self) -> bool {
+    pub(crate) fn has_recent_majority_ack(&self) -> bool {
         self.majority_check.get().is_some_and(|check| (check.is_acknowledged)())
     }
 
-    pub(in crate::consensus) fn pause_appends(&self, term: u64, until: Instant) {
-        *self.append_pause.lock().unwrap_or_else(PoisonError::into_inner) = Some((term, until));
+    pub(crate) fn pause_appends(&self, term: u64, until: Instant) {
+        *self.append_pause.locked() = Some((term, until));
     }
 
-    pub(in crate::consensus) fn are_appends_paused(&self, term: u64) -> bool {
-        let append_pause = *self.append_pause.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn are_appends_paused(&self, term: u64) -> bool {
+        let append_pause = *self.append_pause.locked();
         append_pause.is_some_and(|(paused_term, until)| paused_term == term && Instant::now() < until)
     }
 
     /// Records that the log has grown. `next_index` is the index after its last entry.
-    pub(in crate::consensus) fn record_log_growth(&self, next_index: u64) {
+    pub(crate) fn record_log_growth(&self, next_index: u64) {
         self.state.send_modify(|state| state.next_index = next_index);
     }
 
     /// Releases the commit index at once, because a follower is waiting for it.
-    pub(in crate::consensus) fn release_commit_index(&self) {
+    pub(crate) fn release_commit_index(&self) {
         self.state.send_modify(|state| state.commit_releases += 1);
     }
 
     /// Paces `requests`. After a request with entries, the next request waits for new entries, for `release_commit_index` or for `COMMIT_DELAY_MAX`.
-    pub(in crate::consensus) fn pace_requests<S>(
+    pub(crate) fn pace_requests<S>(
         &self,
         requests: S,
     ) -> impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + use<S>

@@ -85,11 +85,8 @@ pub(crate) fn openraft_config(
     priority: ElectionPriority,
     snapshot_entries: u64,
 ) -> Arc<Config> {
-    Arc::new(
-        unvalidated_config(cluster_name, timers, priority, snapshot_entries)
-            .validate()
-            .expect("a test validates every combination"),
-    )
+    let config = unvalidated_config(cluster_name, timers, priority, snapshot_entries);
+    Arc::new(config.validate().expect("a test validates every combination"))
 }
 
 /// Returns the number of entries between two snapshots, for a state with `rows` rows. A snapshot reads and writes every row, so

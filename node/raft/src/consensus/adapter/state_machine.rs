@@ -66,10 +66,8 @@ pub struct AppliedProgress {
 
 impl AppliedProgress {
     fn from_meta(meta: &StateMeta) -> Self {
-        Self {
-            index: meta.applied.map_or(0, |entry| entry.index),
-            time: ClusterTime::saturating_from_millis(meta.last_time),
-        }
+        let time = ClusterTime::saturating_from_millis(meta.last_time);
+        Self { index: meta.applied.map_or(0, |entry| entry.index), time }
     }
 }
 
@@ -85,6 +83,7 @@ enum ApplierJob {
 }
 
 /// openraft's handle of the applier thread. The thread ends when this handle and all its snapshot builders are dropped.
+#[derive(Clone)]
 pub struct StateMachineAdapter {
     jobs: mpsc::Sender<ApplierJob>,
     store: Arc<dyn StateStore>,
@@ -126,16 +125,10 @@ impl StateMachineAdapter {
     ) -> io::Result<(Self, Applier)> {
         let (jobs, queue) = mpsc::channel(JOBS_MAX);
         let (progress_sender, progress) = watch::channel(AppliedProgress::from_meta(&store.meta()));
-        let worker = ApplierThread {
-            machine,
-            store: Arc::clone(&store),
-            snapshots: Arc::clone(&snapshots),
-            progress_sender,
-            levels,
-        };
-        let worker = QueueWorker::start("applier", queue, 1, move |jobs| {
-            jobs.drain(..).for_each(|job| worker.run_one_job(job))
-        })?;
+        let thread =
+            ApplierThread { machine, store: store.clone(), snapshots: snapshots.clone(), progress_sender, levels };
+        let run_jobs = move |jobs: &mut Vec<ApplierJob>| jobs.drain(..).for_each(|job| thread.run_one_job(job));
+        let worker = QueueWorker::start("applier", queue, 1, run_jobs)?;
         let applier = Applier { progress, worker, snapshots: Arc::clone(&snapshots) };
         Ok((Self { jobs, store, snapshots }, applier))
     }
@@ -148,15 +141,12 @@ impl StateMachineAdapter {
         }
         verification.wait_until_verified().await.map_err(|untrusted| ApplyError::State(untrusted.into()))
     }
-}
 
-async fn run_job<T>(
-    jobs: &mpsc::Sender<ApplierJob>,
-    job: impl FnOnce(ReplySender<T>) -> ApplierJob,
-) -> Result<T, ApplyError> {
-    let (reply, answer) = oneshot::channel();
-    jobs.send(job(reply)).await.map_err(|_| ApplyError::Stopped)?;
-    answer.await.map_err(|_| ApplyError::Stopped)?
+    async fn run_job<T>(&self, job: impl FnOnce(ReplySender<T>) -> ApplierJob) -> Result<T, ApplyError> {
+        let (reply, answer) = oneshot::channel();
+        self.jobs.send(job(reply)).await.map_err(|_| ApplyError::Stopped)?;
+        answer.await.map_err(|_| ApplyError::Stopped)?
+    }
 }
 
 struct ApplierThread {
@@ -274,9 +264,8 @@ impl ApplierThread {
     fn install_snapshot_rows(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), ApplyError> {
         // Record the format level before the file and the rows. After a crash, that keeps out a program that cannot read them.
         let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
-        self.levels
-            .mark_reached(snapshot_format_level(snapshot, self.store.schema())?)
-            .map_err(|source| ApplyError::Level { index, source })?;
+        let level = snapshot_format_level(snapshot, self.store.schema())?;
+        self.levels.mark_reached(level).map_err(|source| ApplyError::Level { index, source })?;
         if self.snapshots.current().is_none_or(|current| current.id() != snapshot.id()) {
             self.store_snapshot(snapshot).map_err(ApplyError::Snapshot)?;
         }
@@ -322,11 +311,11 @@ fn snapshot_format_level(snapshot: &Arc<VerifiedSnapshot>, schema: &RowSchema) -
     schema.decode_format_level(value).map_err(|source| ApplyError::View { index, source })
 }
 
-pub(in crate::consensus) fn entry_id(id: &LogId) -> EntryId {
+pub(crate) fn entry_id(id: &LogId) -> EntryId {
     EntryId { term: id.leader_id.term, node: id.leader_id.node_id, index: id.index }
 }
 
-pub(in crate::consensus) fn log_id(id: EntryId) -> LogId {
+pub(crate) fn log_id(id: EntryId) -> LogId {
     LogId { leader_id: LeaderId { term: id.term, node_id: id.node }, index: id.index }
 }
 
@@ -338,7 +327,7 @@ fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, ApplyError> {
 }
 
 /// Builds openraft's snapshot metadata: the last entry and the membership.
-pub(in crate::consensus) fn snapshot_meta(meta: &StateMeta) -> Result<SnapshotMeta, ApplyError> {
+pub(crate) fn snapshot_meta(meta: &StateMeta) -> Result<SnapshotMeta, ApplyError> {
     Ok(SnapshotMeta { last_log_id: meta.applied.map(log_id), last_membership: decode_membership(&meta.membership)? })
 }
 
@@ -379,20 +368,15 @@ impl RaftStateMachine<TypeConfig> for StateMachineAdapter {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         let frozen = match self.wait_until_verified().await {
-            Ok(()) => run_job(&self.jobs, ApplierJob::Freeze).await,
+            Ok(()) => self.run_job(ApplierJob::Freeze).await,
             Err(error) => Err(error),
         };
-        SnapshotBuilder {
-            frozen: Some(frozen),
-            jobs: self.jobs.clone(),
-            store: Arc::clone(&self.store),
-            snapshots: Arc::clone(&self.snapshots),
-        }
+        SnapshotBuilder { frozen: Some(frozen), adapter: self.clone() }
     }
 
     async fn install_snapshot(&mut self, _meta: &SnapshotMeta, snapshot: Arc<VerifiedSnapshot>) -> io::Result<()> {
         self.wait_until_verified().await?;
-        Ok(run_job(&self.jobs, |reply| ApplierJob::Install(snapshot, reply)).await?)
+        Ok(self.run_job(|reply| ApplierJob::Install(snapshot, reply)).await?)
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot<Arc<VerifiedSnapshot>>>> {
@@ -403,9 +387,7 @@ impl RaftStateMachine<TypeConfig> for StateMachineAdapter {
 /// Writes one snapshot while entries continue to be applied.
 pub struct SnapshotBuilder {
     frozen: Option<Result<Box<dyn FrozenView>, ApplyError>>,
-    jobs: mpsc::Sender<ApplierJob>,
-    store: Arc<dyn StateStore>,
-    snapshots: Arc<SnapshotStore>,
+    adapter: StateMachineAdapter,
 }
 
 fn free_blocks(directory: &Path) -> Option<u64> {
@@ -414,12 +396,8 @@ fn free_blocks(directory: &Path) -> Option<u64> {
 
 /// Returns the snapshot's directory if the error is a full disk.
 fn directory_if_disk_full(error: &snapshot::Error) -> Option<&Path> {
-    match error {
-        snapshot::Error::File(FsError::Io { path, source, .. }) if source.kind() == io::ErrorKind::StorageFull => {
-            path.parent()
-        }
-        _ => None,
-    }
+    let snapshot::Error::File(FsError::Io { path, source, .. }) = error else { return None };
+    path.parent().filter(|_| source.kind() == io::ErrorKind::StorageFull)
 }
 
 impl SnapshotBuilder {
@@ -433,23 +411,20 @@ impl SnapshotBuilder {
                 }
                 result => return result,
             };
-            self.store.check_health().map_err(ApplyError::State)?;
+            self.adapter.store.check_health().map_err(ApplyError::State)?;
             tracing::warn!(error = %plantao_text::error_chain_text(&error), "no snapshot was made, so the log grows");
             // A retry with no more free space would only fill the disk again, so wait until the free space has grown by a
             // quarter.
             let free_at_failure =
                 directory_if_disk_full(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
             loop {
-                if tokio::time::timeout(pause, self.snapshots.wait_until_cancelled()).await.is_ok() {
+                if tokio::time::timeout(pause, self.adapter.snapshots.wait_until_cancelled()).await.is_ok() {
                     return Err(ApplyError::Snapshot(snapshot::Error::Cancelled));
                 }
-                let may_fit = match free_at_failure {
-                    Some((directory, blocks_then)) => {
-                        free_blocks(directory).is_none_or(|blocks_now| blocks_now > blocks_then + blocks_then / 4)
-                    }
-                    None => true,
+                let may_fit = |(directory, blocks_then): (&Path, u64)| {
+                    free_blocks(directory).is_none_or(|blocks_now| blocks_now > blocks_then + blocks_then / 4)
                 };
-                if may_fit {
+                if free_at_failure.is_none_or(may_fit) {
                     break;
                 }
             }
@@ -461,9 +436,9 @@ impl SnapshotBuilder {
         for _ in 0..FREEZES_MAX {
             let frozen = match self.frozen.take() {
                 Some(frozen) => frozen?,
-                None => run_job(&self.jobs, ApplierJob::Freeze).await?,
+                None => self.adapter.run_job(ApplierJob::Freeze).await?,
             };
-            let snapshots = Arc::clone(&self.snapshots);
+            let snapshots = Arc::clone(&self.adapter.snapshots);
             let mut throttled = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
             let result = plantao_node_base::work::blocking(move || snapshots.build(&mut throttled)).await;
             match result.map_err(|_| ApplyError::Stopped)? {
@@ -471,7 +446,7 @@ impl SnapshotBuilder {
                 result => return result.map_err(ApplyError::Snapshot),
             }
         }
-        run_job(&self.jobs, ApplierJob::Build).await
+        self.adapter.run_job(ApplierJob::Build).await
     }
 }
 
@@ -482,10 +457,11 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     /// purged only once the snapshot, the state and the archive are durable.
     async fn build_snapshot(&mut self) -> io::Result<Snapshot<Arc<VerifiedSnapshot>>> {
         let snapshot = self.build_with_retries().await?;
-        let store = Arc::clone(&self.store);
+        let store = Arc::clone(&self.adapter.store);
         let checkpoint = plantao_node_base::work::blocking(move || store.checkpoint()).await;
         checkpoint.map_err(|_| ApplyError::Stopped)?.map_err(ApplyError::State)?;
-        self.snapshots.log_hold().wait_until_released(snapshot.meta().applied.map_or(0, |entry| entry.index)).await;
+        let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
+        self.adapter.snapshots.log_hold().wait_until_released(index).await;
         Ok(to_openraft_snapshot(snapshot)?)
     }
 }

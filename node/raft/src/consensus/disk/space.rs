@@ -13,9 +13,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use crate::locked::Locked as _;
 use plantao_node_types::limits::MEMBERS_MAX;
 
 /// The disk counts as full when the free space is below the reserve divided by this number.
@@ -78,8 +79,8 @@ impl DiskSpaceTable {
     }
 
     /// Records a peer's report of whether it is low on disk space.
-    pub(in crate::consensus) fn record_peer_space(&self, peer: u64, is_low: bool, now: Instant) {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn record_peer_space(&self, peer: u64, is_low: bool, now: Instant) {
+        let mut peers = self.peers.locked();
         peers.retain(|_, (_, reported_at)| now.saturating_duration_since(*reported_at) <= REPORT_TTL);
         if peers.len() < MEMBERS_MAX || peers.contains_key(&peer) {
             peers.insert(peer, (is_low, now));
@@ -88,7 +89,7 @@ impl DiskSpaceTable {
 
     /// Returns the `nodes` that are low on disk space. A peer without a recent report is not low.
     pub fn nodes_low_on_space(&self, local_node: u64, nodes: impl Iterator<Item = u64>, now: Instant) -> Vec<u64> {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let peers = self.peers.locked();
         let is_low = |node: &u64| {
             if *node == local_node {
                 return self.local_space() > DiskSpace::Enough;

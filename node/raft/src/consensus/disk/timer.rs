@@ -5,10 +5,12 @@
 //! shortest election timeout.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::Instant;
+
+use crate::locked::Locked as _;
 
 /// A write that takes this long is a hang. That is far above any busy disk's sync, and short enough for a failover within 15 s.
 const HANGS_AFTER: Duration = Duration::from_secs(5);
@@ -45,7 +47,7 @@ pub struct TimedWrite {
 
 impl DiskTimer {
     pub fn begin_write(&self) -> TimedWrite {
-        let mut state = self.state();
+        let mut state = self.state.locked();
         state.next += 1;
         let number = state.next;
         state.writes_in_flight.insert(number, Instant::now());
@@ -54,42 +56,38 @@ impl DiskTimer {
 
     /// Records whether the last probe of the disk failed.
     pub fn set_probe_failed(&self, has_probe_failed: bool) {
-        self.state().has_probe_failed = has_probe_failed;
+        self.state.locked().has_probe_failed = has_probe_failed;
     }
 
     pub(crate) fn record_probe_duration(&self, duration: Duration) {
-        let mut state = self.state();
+        let mut state = self.state.locked();
         state.probes.push_front(duration);
         state.probes.truncate(PROBES_KEPT);
     }
 
     /// Returns the duration that the slowest third of the recent probes reached. With few probes, returns the shortest duration.
     pub(crate) fn slow_sync_duration(&self) -> Duration {
-        let mut probes = Vec::from(self.state().probes.clone());
+        let mut probes = Vec::from(self.state.locked().probes.clone());
         probes.sort_unstable();
         probes.get(probes.len().saturating_sub(SLOW_PROBES_MIN)).copied().unwrap_or_default()
     }
 
     pub(crate) fn has_probe_failed(&self) -> bool {
-        self.state().has_probe_failed
+        self.state.locked().has_probe_failed
     }
 
     pub(crate) fn is_hanging(&self, now: Instant) -> bool {
-        let mut state = self.state();
+        let mut state = self.state.locked();
         if state.writes_in_flight.first_key_value().is_some_and(|(_, started_at)| now >= *started_at + HANGS_AFTER) {
             state.hung_at = Some(now);
         }
         state.hung_at.is_some_and(|at| now < at + HEALTHY_AFTER)
     }
-
-    fn state(&self) -> MutexGuard<'_, TimerState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl Drop for TimedWrite {
     fn drop(&mut self) {
-        self.timer.state().writes_in_flight.remove(&self.number);
+        self.timer.state.locked().writes_in_flight.remove(&self.number);
     }
 }
 

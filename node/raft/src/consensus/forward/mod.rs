@@ -15,12 +15,14 @@ pub mod proposal_batch;
 
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::iter::successors;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use super::forward::proposal_batch::{BatchResult, NoResponse, ProposalBatcher};
 use crate::consensus::hello::versions::fetch_versions;
-use crate::consensus::links::call_pool::{CallPool, StreamingMethod};
+use crate::consensus::links::call_pool::{CallPool, OpenResult, StreamingMethod};
+use crate::locked::Locked as _;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_net::transport::{ConnectError, MESSAGE_BYTES_MAX};
@@ -32,7 +34,7 @@ use plantao_proto::peer::v1::forward_service_client::ForwardServiceClient;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
-use tonic::{Code, Request, Response, Status, Streaming};
+use tonic::{Code, Request, Response, Status};
 
 use super::convert::{self, LocalIdentity};
 use super::handle::{ApplyTimeout, Consensus};
@@ -135,10 +137,7 @@ impl StreamingMethod for ProposalStream {
     type Response = wire::ProposeManyResponse;
     type CallState = ();
 
-    async fn open_stream(
-        mut self,
-        requests: ReceiverStream<wire::ProposeManyRequest>,
-    ) -> Result<Response<Streaming<wire::ProposeManyResponse>>, Status> {
+    async fn open_stream(mut self, requests: ReceiverStream<Self::Request>) -> OpenResult<Self::Response> {
         self.client.proposals(requests).await
     }
 }
@@ -154,10 +153,7 @@ impl StreamingMethod for ReadIndexStream {
     type Response = wire::ReadIndexResponse;
     type CallState = ();
 
-    async fn open_stream(
-        mut self,
-        requests: ReceiverStream<wire::ReadIndexRequest>,
-    ) -> Result<Response<Streaming<wire::ReadIndexResponse>>, Status> {
+    async fn open_stream(mut self, requests: ReceiverStream<Self::Request>) -> OpenResult<Self::Response> {
         self.client.read_indexes(requests).await
     }
 }
@@ -184,6 +180,13 @@ enum RouteError {
     },
 }
 
+/// The request certainly did not reach the called node.
+const NOT_SENT: RouteError = RouteError::Unanswered { may_have_arrived: false };
+/// The called node may have received the request.
+const MAYBE_SENT: RouteError = RouteError::Unanswered { may_have_arrived: true };
+
+type RouteResult = Result<LeaderResponse, RouteError>;
+
 impl Forwarder {
     /// `identity` identifies this node, and `entropy` adds jitter to retries.
     pub fn new(consensus: Consensus, identity: LocalIdentity, channels: PeerChannels, entropy: SharedEntropy) -> Self {
@@ -193,7 +196,10 @@ impl Forwarder {
             let router = router.clone();
             move || {
                 let router = router.clone();
-                Box::pin(async move { router.fetch_read_index(Instant::now() + READ_ROUND_TIMEOUT).await })
+                Box::pin(async move {
+                    let deadline = Instant::now() + READ_ROUND_TIMEOUT;
+                    read_index_in(router.send_to_leader(&LeaderRequest::Read, deadline).await)
+                })
             }
         });
         Self { router, read_index_batcher: Arc::new(read_index_batcher), entropy }
@@ -222,11 +228,11 @@ impl Forwarder {
         Box::pin(async move {
             // Validate locally, because a remote node's refusal could not be told apart from other failures.
             self.router.peer_client.consensus.validate_envelope(&envelope).map_err(ForwardError::Malformed)?;
-            let mut leader_request = LeaderRequest::Propose(envelope);
+            let mut request = LeaderRequest::Propose(envelope);
             let mut may_be_proposed = false;
             let mut pause = PAUSE_MIN;
             loop {
-                match self.router.send_to_leader(&leader_request, deadline).await {
+                match self.router.send_to_leader(&request, deadline).await {
                     Ok(LeaderResponse::Applied(applied)) => {
                         self.consensus().record_own_commit(&applied);
                         return Ok(applied);
@@ -243,7 +249,7 @@ impl Forwarder {
                     )
                     | Ok(LeaderResponse::Index(_)) => {
                         may_be_proposed = true;
-                        leader_request = self.plant_unknown_outcome_bugs(leader_request)?;
+                        request = self.plant_unknown_outcome_bugs(request)?;
                     }
                     // This attempt certainly proposed nothing, so retry.
                     Err(
@@ -260,17 +266,17 @@ impl Forwarder {
     }
 
     /// Plants the two bugs that mishandle an unknown outcome. In a build that ships, it returns the request unchanged.
-    fn plant_unknown_outcome_bugs(&self, leader_request: LeaderRequest) -> Result<LeaderRequest, ForwardError> {
+    fn plant_unknown_outcome_bugs(&self, request: LeaderRequest) -> Result<LeaderRequest, ForwardError> {
         if planted(Bug::LostIsNotDone) {
             return Err(ForwardError::NoLeader);
         }
         if !planted(Bug::RetryUnderNewId) {
-            return Ok(leader_request);
+            return Ok(request);
         }
-        let LeaderRequest::Propose(envelope) = &leader_request else { return Ok(leader_request) };
+        let LeaderRequest::Propose(envelope) = &request else { return Ok(request) };
         let id = RequestId::from_bytes(random(&*self.entropy));
         let renamed = self.router.peer_client.consensus.state_machine().with_request_id(envelope, id);
-        Ok(renamed.map_or(leader_request, |envelope| LeaderRequest::Propose(envelope.into())))
+        Ok(renamed.map_or(request, |envelope| LeaderRequest::Propose(envelope.into())))
     }
 
     /// Asks the leader for the index that a linearizable read on this node must wait for. Concurrent readers share one request.
@@ -339,37 +345,16 @@ impl Forwarder {
 
     /// Serves a ReadIndex request from node `from` that has already passed `hops` intermediate nodes.
     pub async fn serve_read_index(&self, from: u64, hops: u32, deadline: Instant) -> Result<u64, ReadIndexError> {
-        match self.router.serve_or_forward(from, &LeaderRequest::Read, hops, deadline).await {
-            Ok(LeaderResponse::Index(index)) => {
-                // The caller will wait for this index, so send the commit index without delay.
-                self.consensus().pacer.release_commit_index();
-                Ok(index)
-            }
-            Err(RouteError::Read(error)) => Err(error),
-            Ok(LeaderResponse::Applied(_)) | Err(RouteError::Proposal(_) | RouteError::Unanswered { .. }) => {
-                Err(ReadIndexError::Unreachable)
-            }
-        }
+        let index = read_index_in(self.router.serve_or_forward(from, &LeaderRequest::Read, hops, deadline).await)?;
+        // The caller will wait for this index, so send the commit index without delay.
+        self.consensus().pacer.release_commit_index();
+        Ok(index)
     }
 }
 
 impl LeaderRouter {
-    async fn fetch_read_index(&self, deadline: Instant) -> Result<u64, ReadIndexError> {
-        match self.send_to_leader(&LeaderRequest::Read, deadline).await {
-            Ok(LeaderResponse::Index(index)) => Ok(index),
-            Err(RouteError::Read(error)) => Err(error),
-            Ok(LeaderResponse::Applied(_)) | Err(RouteError::Proposal(_) | RouteError::Unanswered { .. }) => {
-                Err(ReadIndexError::Unreachable)
-            }
-        }
-    }
-
-    async fn serve_locally(
-        &self,
-        leader_request: &LeaderRequest,
-        deadline: Instant,
-    ) -> Result<LeaderResponse, RouteError> {
-        match leader_request {
+    async fn serve_locally(&self, request: &LeaderRequest, deadline: Instant) -> RouteResult {
+        match request {
             LeaderRequest::Propose(envelope) => {
                 let applied = self.peer_client.consensus.propose(envelope.clone(), deadline).await;
                 applied.map(LeaderResponse::Applied).map_err(RouteError::Proposal)
@@ -382,61 +367,47 @@ impl LeaderRouter {
     }
 
     /// Sends the request to the current leader, and stops waiting as soon as the leader changes.
-    async fn send_to_leader(
-        &self,
-        leader_request: &LeaderRequest,
-        deadline: Instant,
-    ) -> Result<LeaderResponse, RouteError> {
+    async fn send_to_leader(&self, request: &LeaderRequest, deadline: Instant) -> RouteResult {
         let leader = match self.peer_client.consensus.leader() {
             Some(leader) => leader,
             None => {
                 let wait_deadline = deadline.min(Instant::now() + PAUSE_MAX);
                 let leader = self.peer_client.consensus.wait_for_leader(wait_deadline).await;
-                leader.ok_or(RouteError::Unanswered { may_have_arrived: false })?
+                leader.ok_or(NOT_SENT)?
             }
         };
         if leader == self.peer_client.identity.node {
-            return self.serve_locally(leader_request, deadline).await;
+            return self.serve_locally(request, deadline).await;
         }
         tokio::select! {
             biased;
-            answer = self.send_to_remote_leader(leader, leader_request, deadline) => answer,
+            answer = self.send_to_remote_leader(leader, request, deadline) => answer,
             // The old leader may have appended the entry, and the new leader may still commit it.
-            Some(_) = self.peer_client.consensus.wait_for_leader_except(Some(leader)) => {
-                Err(RouteError::Unanswered { may_have_arrived: true })
-            }
+            Some(_) = self.peer_client.consensus.wait_for_leader_except(Some(leader)) => Err(MAYBE_SENT),
         }
     }
 
     /// Tries the direct link to the leader, then each other voter as an intermediate node.
-    async fn send_to_remote_leader(
-        &self,
-        leader: u64,
-        leader_request: &LeaderRequest,
-        deadline: Instant,
-    ) -> Result<LeaderResponse, RouteError> {
+    async fn send_to_remote_leader(&self, leader: u64, request: &LeaderRequest, deadline: Instant) -> RouteResult {
         // After this timeout, a leader that is only slow receives a duplicate, which is harmless.
         let route_timeout = self.peer_client.route_timeout();
+        let call = |node| self.call_node(node, request, NOT_FORWARDED, deadline.min(Instant::now() + route_timeout));
         let mut may_have_arrived = false;
         if !self.is_direct_link_cut(leader) {
-            match self
-                .call_node(leader, leader_request, NOT_FORWARDED, deadline.min(Instant::now() + route_timeout))
-                .await
-            {
-                Err(RouteError::Unanswered { may_have_arrived: maybe_delivered }) => may_have_arrived = maybe_delivered,
+            match call(leader).await {
+                Err(RouteError::Unanswered { may_have_arrived: arrived }) => may_have_arrived = arrived,
                 answer => {
-                    self.clear_cut_link();
+                    *self.cut_link.locked() = None;
                     return answer;
                 }
             }
-            self.mark_link_cut(leader);
+            let cut_link = CutLink { leader, until: Instant::now() + CUT_LINK_TTL };
+            *self.cut_link.locked() = Some(cut_link);
         }
-        for via in self.intermediate_voters(leader) {
-            match self.call_node(via, leader_request, NOT_FORWARDED, deadline.min(Instant::now() + route_timeout)).await
-            {
-                Err(RouteError::Unanswered { may_have_arrived: maybe_delivered }) => {
-                    may_have_arrived |= maybe_delivered
-                }
+        let voters: Vec<u64> = self.peer_client.consensus.status().voter_ids().collect();
+        for via in voters.into_iter().filter(|voter| *voter != leader && *voter != self.peer_client.identity.node) {
+            match call(via).await {
+                Err(RouteError::Unanswered { may_have_arrived: arrived }) => may_have_arrived |= arrived,
                 // This voter cannot reach the leader either, or the leader changed. Keep `may_have_arrived`: a copy may have arrived.
                 Err(RouteError::Proposal(ProposeError::NotLeader { .. })) => {}
                 Err(RouteError::Read(ReadIndexError::NotLeader { .. } | ReadIndexError::Unreachable)) => {}
@@ -448,19 +419,13 @@ impl LeaderRouter {
             }
         }
         // No other route works either, so the next attempt tries the direct link again.
-        self.clear_cut_link();
+        *self.cut_link.locked() = None;
         Err(RouteError::Unanswered { may_have_arrived })
     }
 
     /// Serves another node's request here, or forwards it to the leader at most once.
-    async fn serve_or_forward(
-        &self,
-        from: u64,
-        leader_request: &LeaderRequest,
-        hops: u32,
-        deadline: Instant,
-    ) -> Result<LeaderResponse, RouteError> {
-        let answer = self.serve_locally(leader_request, deadline).await;
+    async fn serve_or_forward(&self, from: u64, request: &LeaderRequest, hops: u32, deadline: Instant) -> RouteResult {
+        let answer = self.serve_locally(request, deadline).await;
         let leader = match &answer {
             Err(RouteError::Proposal(ProposeError::NotLeader { leader }))
             | Err(RouteError::Read(ReadIndexError::NotLeader { leader })) => *leader,
@@ -468,7 +433,7 @@ impl LeaderRouter {
         };
         match leader {
             Some(leader) if hops < HOPS_MAX && leader != from && leader != self.peer_client.identity.node => {
-                match self.call_node(leader, leader_request, hops + 1, deadline).await {
+                match self.call_node(leader, request, hops + 1, deadline).await {
                     // Return `NotLeader` with the leader that this node knows. The caller's next attempt finds out whether that
                     // leader is reachable.
                     Err(RouteError::Unanswered { may_have_arrived: false }) => answer,
@@ -480,33 +445,11 @@ impl LeaderRouter {
     }
 
     fn is_direct_link_cut(&self, leader: u64) -> bool {
-        let cut_link = self.cut_link.lock().unwrap_or_else(PoisonError::into_inner);
-        cut_link.is_some_and(|cut| cut.leader == leader && Instant::now() < cut.until)
+        self.cut_link.locked().is_some_and(|cut| cut.leader == leader && Instant::now() < cut.until)
     }
 
-    fn mark_link_cut(&self, leader: u64) {
-        let cut_link = CutLink { leader, until: Instant::now() + CUT_LINK_TTL };
-        *self.cut_link.lock().unwrap_or_else(PoisonError::into_inner) = Some(cut_link);
-    }
-
-    fn clear_cut_link(&self) {
-        *self.cut_link.lock().unwrap_or_else(PoisonError::into_inner) = None;
-    }
-
-    fn intermediate_voters(&self, leader: u64) -> Vec<u64> {
-        let status = self.peer_client.consensus.status();
-        let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
-        voters.filter(|voter| *voter != leader && *voter != self.peer_client.identity.node).collect()
-    }
-
-    async fn call_node(
-        &self,
-        node: u64,
-        leader_request: &LeaderRequest,
-        hops: u32,
-        deadline: Instant,
-    ) -> Result<LeaderResponse, RouteError> {
-        match leader_request {
+    async fn call_node(&self, node: u64, request: &LeaderRequest, hops: u32, deadline: Instant) -> RouteResult {
+        match request {
             // Only this node's own proposals are batched. Forwarded proposals are rare, and each has its own deadline.
             LeaderRequest::Propose(envelope) if hops == NOT_FORWARDED => {
                 let result = timeout_at(deadline, self.proposal_batcher(node).propose(envelope.clone())).await;
@@ -516,16 +459,15 @@ impl LeaderRouter {
                 }
             }
             LeaderRequest::Read if hops == NOT_FORWARDED => {
-                let request_result = timeout_at(deadline, self.peer_client.read_index(node)).await;
-                request_result.unwrap_or(Err(RouteError::Unanswered { may_have_arrived: true }))
+                timeout_at(deadline, self.peer_client.read_index(node)).await.unwrap_or(Err(MAYBE_SENT))
             }
-            leader_request => self.peer_client.call_node(node, leader_request, hops, deadline).await,
+            request => self.peer_client.call_node(node, request, hops, deadline).await,
         }
     }
 
     /// Returns the batcher for `node`. Batchers are never removed, but only members are called, so there are few.
     fn proposal_batcher(&self, node: u64) -> Arc<ProposalBatcher> {
-        let mut batchers = self.batchers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut batchers = self.batchers.locked();
         let batcher = batchers.entry(node).or_insert_with(|| {
             let peer_client = self.peer_client.clone();
             Arc::new(ProposalBatcher::start(move |envelopes| {
@@ -559,45 +501,49 @@ impl ForwardClient {
         }
     }
 
-    async fn read_index(&self, node: u64) -> Result<LeaderResponse, RouteError> {
-        let (client, calls) = self.forward_client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
+    async fn read_index(&self, node: u64) -> RouteResult {
+        let (client, calls) = self.forward_client(node).ok_or(NOT_SENT)?;
         let request = wire::ReadIndexRequest { header: Some(self.identity.header(node)), hops: NOT_FORWARDED };
         let response = calls.reads.send_request(ReadIndexStream { client }, request).await.map_err(route_error)?;
         convert::parse_read_index_result(response).map(LeaderResponse::Index).map_err(RouteError::Read)
     }
 
-    async fn call_node(
-        &self,
-        node: u64,
-        leader_request: &LeaderRequest,
-        hops: u32,
-        deadline: Instant,
-    ) -> Result<LeaderResponse, RouteError> {
-        let (mut client, _) = self.forward_client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
+    async fn call_node(&self, node: u64, request: &LeaderRequest, hops: u32, deadline: Instant) -> RouteResult {
+        let (mut client, _) = self.forward_client(node).ok_or(NOT_SENT)?;
         let header = Some(self.identity.header(node));
-        let time_left = deadline.saturating_duration_since(Instant::now());
-        match leader_request {
+        match request {
             LeaderRequest::Propose(envelope) => {
-                let envelope = envelope.clone();
-                let mut request = Request::new(wire::ProposeRequest { header, envelope, hops });
-                request.set_timeout(time_left);
-                let response = timeout_at(deadline, client.propose(request)).await;
-                let response =
-                    response.map_err(|_| RouteError::Unanswered { may_have_arrived: true })?.map_err(route_error)?;
-                let answer = convert::parse_propose_result(response.into_inner());
-                answer.map(LeaderResponse::Applied).map_err(RouteError::Proposal)
+                let message = wire::ProposeRequest { header, envelope: envelope.clone(), hops };
+                let response = call_until(deadline, message, |call| client.propose(call)).await?;
+                convert::parse_propose_result(response).map(LeaderResponse::Applied).map_err(RouteError::Proposal)
             }
             LeaderRequest::Read => {
-                let mut request = Request::new(wire::ReadIndexRequest { header, hops });
-                request.set_timeout(time_left);
-                let response = timeout_at(deadline, client.read_index(request)).await;
-                let response =
-                    response.map_err(|_| RouteError::Unanswered { may_have_arrived: true })?.map_err(route_error)?;
-                let answer = convert::parse_read_index_result(response.into_inner());
-                answer.map(LeaderResponse::Index).map_err(RouteError::Read)
+                let message = wire::ReadIndexRequest { header, hops };
+                let response = call_until(deadline, message, |call| client.read_index(call)).await?;
+                convert::parse_read_index_result(response).map(LeaderResponse::Index).map_err(RouteError::Read)
             }
         }
     }
+}
+
+fn read_index_in(result: RouteResult) -> Result<u64, ReadIndexError> {
+    match result {
+        Ok(LeaderResponse::Index(index)) => Ok(index),
+        Err(RouteError::Read(error)) => Err(error),
+        Ok(LeaderResponse::Applied(_)) | Err(RouteError::Proposal(_) | RouteError::Unanswered { .. }) => {
+            Err(ReadIndexError::Unreachable)
+        }
+    }
+}
+
+/// Makes one unary call, and tells the called node the deadline.
+async fn call_until<M, T, F>(deadline: Instant, message: M, call: impl FnOnce(Request<M>) -> F) -> Result<T, RouteError>
+where
+    F: Future<Output = Result<Response<T>, Status>>,
+{
+    let mut request = Request::new(message);
+    request.set_timeout(deadline.saturating_duration_since(Instant::now()));
+    timeout_at(deadline, call(request)).await.map_err(|_| MAYBE_SENT)?.map(Response::into_inner).map_err(route_error)
 }
 
 #[allow(clippy::needless_pass_by_value)]
@@ -607,20 +553,10 @@ fn route_error(status: Status) -> RouteError {
 
 /// Whether a call that failed with `status` certainly proposed nothing, because it was refused on arrival or never sent.
 fn was_never_proposed(status: &Status) -> bool {
+    use Code::{FailedPrecondition, InvalidArgument, PermissionDenied, Unauthenticated, Unimplemented};
     let is_refused = matches!(
         status.code(),
-        Code::FailedPrecondition
-            | Code::PermissionDenied
-            | Code::Unauthenticated
-            | Code::InvalidArgument
-            | Code::Unimplemented
+        FailedPrecondition | PermissionDenied | Unauthenticated | InvalidArgument | Unimplemented
     );
-    let mut cause: Option<&(dyn Error + 'static)> = status.source();
-    while let Some(error) = cause {
-        if error.is::<ConnectError>() {
-            return true;
-        }
-        cause = error.source();
-    }
-    is_refused
+    is_refused || successors(status.source(), |&error| error.source()).any(<dyn Error>::is::<ConnectError>)
 }

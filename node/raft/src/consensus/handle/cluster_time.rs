@@ -42,7 +42,7 @@ const PEER_CLOCKS_POLL_INTERVAL: Duration = Duration::from_millis(10);
 const BEHIND_MIN: Duration = Duration::from_secs(3_600);
 
 /// The state from which one node computes cluster time.
-pub(in crate::consensus) struct ClusterTimeSource {
+pub(crate) struct ClusterTimeSource {
     clock: SharedClock,
     /// The last stamp that this node gave an entry.
     stamp_ms: AtomicI64,
@@ -52,13 +52,9 @@ pub(in crate::consensus) struct ClusterTimeSource {
 }
 
 impl ClusterTimeSource {
-    pub(in crate::consensus) fn new(clock: SharedClock) -> Self {
-        Self {
-            clock,
-            stamp_ms: AtomicI64::new(i64::MIN),
-            clocks_awaited_in_term: AtomicU64::new(0),
-            floor: OnceLock::new(),
-        }
+    pub(crate) fn new(clock: SharedClock) -> Self {
+        let stamp_ms = AtomicI64::new(i64::MIN);
+        Self { clock, stamp_ms, clocks_awaited_in_term: AtomicU64::new(0), floor: OnceLock::new() }
     }
 }
 
@@ -99,7 +95,7 @@ impl ClusterTimeAhead {
 impl Consensus {
     /// Waits briefly for the clocks of a majority before a leader's first stamp of a term. A node that has just started may lead
     /// before it has heard any other clock, and its own clock may be wrong by years.
-    pub(in crate::consensus) async fn wait_for_peer_clocks(&self) {
+    pub(crate) async fn wait_for_peer_clocks(&self) {
         let until = Instant::now() + PEER_CLOCKS_TIMEOUT;
         loop {
             let term = self.raft.metrics().borrow_watched().current_term;
@@ -115,7 +111,7 @@ impl Consensus {
     }
 
     /// Whether a majority of the voters' clocks is known here, this one included.
-    pub(in crate::consensus) fn knows_majority_of_clocks(&self) -> bool {
+    pub(crate) fn knows_majority_of_clocks(&self) -> bool {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
@@ -125,7 +121,7 @@ impl Consensus {
 
     /// Returns the timestamp for the next entry, which is never before one that this node has issued or applied. Unapplied
     /// entries of an earlier leader may be later, so applying takes the maximum again.
-    pub(in crate::consensus) fn next_timestamp(&self, deadline: RequestDeadline) -> ClusterTime {
+    pub(crate) fn next_timestamp(&self, deadline: RequestDeadline) -> ClusterTime {
         let clock_ms = self.corrected_clock_time().millis();
         let last_ms = self.applied_progress().time.millis().max(self.time_source.stamp_ms.load(Ordering::Relaxed));
         let clocks = TimestampInputs { clock_ms, last_ms, skew_max: self.skew_max };
@@ -188,7 +184,7 @@ impl Consensus {
     }
 
     /// Compares this node's clock with those of the other voters.
-    pub(in crate::consensus) fn clock_verdict(&self) -> ClockVerdict {
+    pub(crate) fn clock_verdict(&self) -> ClockVerdict {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();

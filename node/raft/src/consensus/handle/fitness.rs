@@ -11,9 +11,10 @@
 //! A voter that has applied nothing for a minute holds up no import.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
+use crate::locked::Locked as _;
 use plantao_proto::peer::v1 as wire;
 use tokio::time::Instant;
 
@@ -73,7 +74,7 @@ impl DiskFault {
 
 /// A peer's last report, and how well its applied index keeps up with this node's.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::consensus) struct FitnessReport {
+pub(crate) struct FitnessReport {
     received_at: Instant,
     disk: Option<DiskFault>,
     votes_too_slowly: bool,
@@ -81,7 +82,7 @@ pub(in crate::consensus) struct FitnessReport {
     gave_up_leadership: bool,
     is_temporary_relay: bool,
     is_low_on_memory: bool,
-    pub(in crate::consensus) applied: u64,
+    pub(crate) applied: u64,
     advanced_at: Instant,
     /// The index that the peer must apply next to keep up, and since when. It is this node's applied index when the peer met its
     /// previous goal.
@@ -100,9 +101,7 @@ impl FitnessReport {
             is_temporary_relay: hello.only_relays,
             is_low_on_memory: hello.low_on_memory,
             applied,
-            advanced_at: previous
-                .filter(|previous| previous.applied >= applied)
-                .map_or(now, |previous| previous.advanced_at),
+            advanced_at: previous.filter(|known| known.applied >= applied).map_or(now, |known| known.advanced_at),
             catch_up_target: previous
                 .map(|previous| previous.catch_up_target)
                 .filter(|(catch_up_target, _)| applied < *catch_up_target)
@@ -132,25 +131,21 @@ struct FitnessState {
 
 /// The reports of the peers, and what `stalled_leader` found out about this node.
 #[derive(Default)]
-pub(in crate::consensus) struct FitnessTracker {
+pub(crate) struct FitnessTracker {
     state: Mutex<FitnessState>,
 }
 
 impl FitnessTracker {
-    pub(in crate::consensus) fn peer_report(&self, peer: u64) -> Option<FitnessReport> {
-        self.state().peers.get(&peer).copied().filter(|report| report.received_at.elapsed() <= REPORT_TTL)
+    pub(crate) fn peer_report(&self, peer: u64) -> Option<FitnessReport> {
+        self.state.locked().peers.get(&peer).copied().filter(|report| report.received_at.elapsed() <= REPORT_TTL)
     }
 
     pub(crate) fn set_writes_stalled(&self, is_stalled: bool) {
-        self.state().is_stalled = is_stalled;
+        self.state.locked().is_stalled = is_stalled;
     }
 
     pub(crate) fn record_step_down(&self) {
-        self.state().gave_up_at = Some(Instant::now());
-    }
-
-    fn state(&self) -> MutexGuard<'_, FitnessState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.locked().gave_up_at = Some(Instant::now());
     }
 }
 
@@ -205,12 +200,12 @@ impl Consensus {
             let leader = status.leader.and_then(|leader| self.fitness.peer_report(leader));
             return leader.is_some_and(|leader| leader.are_writes_stalled);
         }
-        let voters = || status.members.iter().filter(|member| member.voter);
+        let voters = || status.voters();
         // A lack of disk space is not a stall: clients are refused at once, and the nodes' own entries are still written.
         let lacks_disks = voters().any(|voter| self.disk_fault(voter.id).is_some())
             && 2 * voters().filter(|voter| self.responds_with_healthy_disk(&status, voter)).count() <= voters().count()
             && self.low_disk_voters_if_blocking().is_none();
-        lacks_disks || self.fitness.state().is_stalled
+        lacks_disks || self.fitness.state.locked().is_stalled
     }
 
     /// Whether a member responds to this leader and has a healthy disk.
@@ -229,7 +224,7 @@ impl Consensus {
     /// Whether this node or another one has nearly used up its memory.
     pub fn is_any_node_low_on_memory(&self) -> bool {
         let is_low = |report: &FitnessReport| report.is_low_on_memory && report.received_at.elapsed() <= REPORT_TTL;
-        plantao_node_base::memory::is_memory_low() || self.fitness.state().peers.values().any(is_low)
+        plantao_node_base::memory::is_memory_low() || self.fitness.state.locked().peers.values().any(is_low)
     }
 
     /// Whether automatic leadership transfers should avoid this peer.
@@ -241,17 +236,13 @@ impl Consensus {
 
     /// Whether this node recently gave up the leadership because it could not complete a write.
     pub(crate) fn gave_up_leadership(&self) -> bool {
-        self.fitness.state().gave_up_at.is_some_and(|step_down_time| step_down_time.elapsed() < UNFIT_AFTER_STEP_DOWN)
+        self.fitness.state.locked().gave_up_at.is_some_and(|at| at.elapsed() < UNFIT_AFTER_STEP_DOWN)
     }
 
-    pub(in crate::consensus) fn record_fitness_report(&self, peer: u64, hello: &wire::HelloResponse) {
-        let report = FitnessReport::from_hello(
-            self.fitness.peer_report(peer),
-            hello,
-            self.applied_progress().index,
-            Instant::now(),
-        );
-        let peers = &mut self.fitness.state().peers;
+    pub(crate) fn record_fitness_report(&self, peer: u64, hello: &wire::HelloResponse) {
+        let previous = self.fitness.peer_report(peer);
+        let report = FitnessReport::from_hello(previous, hello, self.applied_progress().index, Instant::now());
+        let peers = &mut self.fitness.state.locked().peers;
         peers.retain(|_, report| report.received_at.elapsed() <= REPORT_TTL);
         peers.insert(peer, report);
     }

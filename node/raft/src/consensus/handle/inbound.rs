@@ -4,7 +4,7 @@
 use crate::consensus::adapter::log_store::entry_id;
 use crate::consensus::adapter::state_machine::snapshot_meta;
 use crate::consensus::adapter::types::{LogId, Snapshot, TypeConfig, Vote};
-use crate::consensus::convert::{self, ConvertError};
+use crate::consensus::convert::{self, ConvertError, parse_stored_entry_id};
 use crate::consensus::disk::space::DiskSpace;
 use crate::consensus::handle::quorum_tracker::QuorumTracker;
 use crate::consensus::identity::rollback_detector::NodeSuspended;
@@ -16,7 +16,7 @@ use std::sync::Arc;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{Infallible, RaftError};
 use openraft::raft::{AppendEntriesRequest, AppendError};
-use plantao_proto::peer::v1 as wire;
+use plantao_proto::peer::v1::{self as wire, AppendRequest, AppendResponse, Standing};
 
 use crate::consensus::handle::Consensus;
 use crate::consensus::identity::peer_memory::Objection;
@@ -77,46 +77,29 @@ fn map_raft_stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> 
 }
 
 /// Returns the progress that the caller reports in its header.
-fn caller_log_position(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
+fn caller_log_position(header: Option<&wire::PeerHeader>) -> Option<Standing> {
     header.and_then(|header| header.standing.clone())
 }
 
 impl Consensus {
-    fn voted_for(&self) -> u64 {
-        self.raft.metrics().borrow_watched().vote.leader_id.node_id
-    }
-
     /// Refuses a caller that was rolled back or is a clone. Otherwise waits until the id of its current start is on disk.
-    async fn check_peer_not_rolled_back(
-        &self,
-        from: u64,
-        position_report: Option<wire::Standing>,
-    ) -> Result<(), InboundError> {
-        let rollback_detector = &self.rollback_detector;
-        rollback_detector
-            .check_request_report(from, position_report)
-            .map_err(|objection| InboundError::SenderRefused { from, objection })?;
-        rollback_detector.save_peer_start(from).await;
+    async fn check_peer_not_rolled_back(&self, from: u64, report: Option<Standing>) -> Result<(), InboundError> {
+        let checked = self.rollback_detector.check_request_report(from, report);
+        checked.map_err(|objection| InboundError::SenderRefused { from, objection })?;
+        self.rollback_detector.save_peer_start(from).await;
         Ok(())
     }
 
     /// Refuses a candidate, or a leader that hands over, whose committed entries conflict with this node's. Following it would
     /// discard entries committed here. Also refuses a rolled-back caller.
-    async fn check_no_conflict_or_rollback(
-        &self,
-        from: u64,
-        position_report: Option<wire::Standing>,
-    ) -> Result<(), InboundError> {
+    async fn check_no_conflict_or_rollback(&self, from: u64, report: Option<Standing>) -> Result<(), InboundError> {
         self.rollback_detector.check_not_suspended()?;
-        let caller_committed = position_report
-            .as_ref()
-            .and_then(|position_report| position_report.held)
-            .map(convert::parse_stored_entry_id);
+        let caller_committed = report.as_ref().and_then(|report| report.held).map(parse_stored_entry_id);
         let own_committed = self.rollback_detector.last_committed();
         if self.rollback_detector.conflicts_with_committed(own_committed, caller_committed.into_iter()).await {
             return Err(InboundError::LogConflict { from });
         }
-        self.check_peer_not_rolled_back(from, position_report).await
+        self.check_peer_not_rolled_back(from, report).await
     }
 
     /// Suspends this node if a current leader's entries, `entry_ids`, conflict with those committed here. A majority elected that
@@ -163,16 +146,12 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`InboundError`].
-    pub async fn on_append(
-        &self,
-        from: u64,
-        request: wire::AppendRequest,
-    ) -> Result<wire::AppendResponse, InboundError> {
+    pub async fn on_append(&self, from: u64, request: AppendRequest) -> Result<AppendResponse, InboundError> {
         self.rollback_detector.check_not_suspended()?;
         self.clocks.record_request_time(from, request.now_ms);
         let leader_steady_ms = request.network_ms;
         let received_at = tokio::time::Instant::now();
-        let position_report = caller_log_position(request.header.as_ref());
+        let report = caller_log_position(request.header.as_ref());
         let confirmed_commit = QuorumTracker::confirmed_commit_index(&request);
         let mut request = convert::parse_append_request(request)?;
         if planted(Bug::CommitOnArrival) {
@@ -186,7 +165,7 @@ impl Consensus {
         let previous = request.prev_log_id.as_ref().into_iter();
         let entry_ids = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
         self.suspend_if_leader_conflicts(from, &request.vote, entry_ids).await?;
-        self.check_peer_not_rolled_back(from, position_report).await?;
+        self.check_peer_not_rolled_back(from, report).await?;
         // Heartbeats carry no entries, so they still pass on a full disk, and this node and the leader stay in contact.
         if !request.entries.is_empty() && self.disk_space().local_space() == DiskSpace::Full {
             self.heartbeat_delays.record_heartbeat(leader, tokio::time::Instant::now());
@@ -207,7 +186,7 @@ impl Consensus {
             }
         }
         let answer = convert::wire_append_response(&response, self.clocks.readings());
-        Ok(wire::AppendResponse { standing: self.rollback_detector.position_report(), ..answer })
+        Ok(AppendResponse { standing: self.rollback_detector.position_report(), ..answer })
     }
 
     /// Handles a vote request from node `from`. A fast failover's request is marked as a leadership transfer, so openraft ignores
@@ -231,10 +210,8 @@ impl Consensus {
         let mut answer = map_raft_stopped(self.raft.pre_vote(request).await)?;
         answer.vote_granted &= !self.outranks_off_site_candidate(from, candidate_last);
         self.mark_vacant_after_refused_pre_vote(candidate_last, &answer);
-        Ok(wire::VoteResponse {
-            standing: self.rollback_detector.position_report(),
-            ..convert::wire_vote_response(&answer)
-        })
+        let standing = self.rollback_detector.position_report();
+        Ok(wire::VoteResponse { standing, ..convert::wire_vote_response(&answer) })
     }
 
     /// Decodes a request for a vote or a pre-vote, and checks its sender.
@@ -243,14 +220,15 @@ impl Consensus {
         from: u64,
         request: wire::VoteRequest,
     ) -> Result<openraft::raft::VoteRequest<TypeConfig>, InboundError> {
-        let position_report = caller_log_position(request.header.as_ref());
+        let report = caller_log_position(request.header.as_ref());
         // openraft needs to know which leader has handed over. The message does not say, so this node names its own leader.
-        let mut request = convert::parse_vote_request(request, self.voted_for())?;
+        let voted_for = self.raft.metrics().borrow_watched().vote.leader_id.node_id;
+        let mut request = convert::parse_vote_request(request, voted_for)?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
         }
         check_vote_is_senders(from, &request.vote)?;
-        self.check_no_conflict_or_rollback(from, position_report).await?;
+        self.check_no_conflict_or_rollback(from, report).await?;
         Ok(request)
     }
 
@@ -263,10 +241,10 @@ impl Consensus {
         from: u64,
         request: wire::TransferLeaderRequest,
     ) -> Result<wire::TransferLeaderResponse, InboundError> {
-        let position_report = caller_log_position(request.header.as_ref());
+        let report = caller_log_position(request.header.as_ref());
         let request = convert::parse_transfer_request(request)?;
         check_vote_is_senders(from, request.from_leader())?;
-        self.check_no_conflict_or_rollback(from, position_report).await?;
+        self.check_no_conflict_or_rollback(from, report).await?;
         let term = request.from_leader().leader_id.term;
         let to = *request.to_node_id();
         if to == self.node() && !self.are_rows_verified() {
@@ -291,8 +269,7 @@ impl Consensus {
         self.rollback_detector.check_not_suspended()?;
         let vote = convert::parse_vote(header.vote, "vote")?;
         check_vote_is_senders(from, &vote)?;
-        self.suspend_if_leader_conflicts(from, &vote, header.last.map(convert::parse_stored_entry_id).into_iter())
-            .await?;
+        self.suspend_if_leader_conflicts(from, &vote, header.last.map(parse_stored_entry_id).into_iter()).await?;
         self.check_peer_not_rolled_back(from, caller_log_position(header.header.as_ref())).await?;
         if !self.are_rows_verified() {
             return Err(InboundError::Verifying);

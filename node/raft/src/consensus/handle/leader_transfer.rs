@@ -12,8 +12,8 @@
 //! the log, which announces a handover. A node that is stopping does not stand: it would take the vacant leadership, and
 //! end with it.
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use openraft::ServerState;
@@ -24,54 +24,47 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::membership::TransferError;
 use crate::consensus::adapter::types::{LeaderId, LogId, Metrics, TypeConfig, Vote};
 use crate::consensus::handle::Consensus;
+use crate::locked::Locked as _;
 use plantao_node_base::work;
 
 /// What this node remembers of terms that ended by a transfer or by the leader's exit, rather than by a timeout.
 #[derive(Default, Debug)]
-pub(in crate::consensus) struct TransferState {
+pub(crate) struct TransferState {
     /// The newest term whose leader is known to have given up the leadership, or 0 if there is none.
     vacated_term: AtomicU64,
-    end_events: Mutex<LeadershipEndEvents>,
+    pub(crate) end_events: Mutex<LeadershipEndEvents>,
     /// This node is stopping.
     is_stopping: AtomicBool,
 }
 
 /// The instant of an event, and the term that it belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(in crate::consensus) struct InstantInTerm {
-    pub(in crate::consensus) term: u64,
-    pub(in crate::consensus) at: Instant,
+pub(crate) struct InstantInTerm {
+    pub(crate) term: u64,
+    pub(crate) at: Instant,
 }
 
 impl InstantInTerm {
-    pub(in crate::consensus) fn now(term: u64) -> Self {
+    pub(crate) fn now(term: u64) -> Self {
         Self { term, at: Instant::now() }
     }
 }
 
 /// The ways in which this node saw a leadership end, with the latest event of each kind.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub(in crate::consensus) struct LeadershipEndEvents {
+pub(crate) struct LeadershipEndEvents {
     /// The leader asked this node to take over.
-    pub(in crate::consensus) asked_to_take_over: Option<InstantInTerm>,
+    pub(crate) asked_to_take_over: Option<InstantInTerm>,
     /// This node led, and began to hand over.
-    pub(in crate::consensus) handover_began: Option<InstantInTerm>,
+    pub(crate) handover_began: Option<InstantInTerm>,
     /// This node and a majority found that the leader had exited or fallen silent.
-    pub(in crate::consensus) leader_loss_detected: Option<InstantInTerm>,
+    pub(crate) leader_loss_detected: Option<InstantInTerm>,
 }
 
 impl TransferState {
     /// Records that the leader of `term` has given up the leadership.
-    pub(in crate::consensus) fn mark_leadership_vacant(&self, term: u64) {
+    pub(crate) fn mark_leadership_vacant(&self, term: u64) {
         self.vacated_term.fetch_max(term, Ordering::Relaxed);
-    }
-
-    pub(in crate::consensus) fn update_end_events(&self, change: impl FnOnce(&mut LeadershipEndEvents)) {
-        change(&mut self.end_events.lock().unwrap_or_else(PoisonError::into_inner));
-    }
-
-    pub(in crate::consensus) fn end_events(&self) -> LeadershipEndEvents {
-        *self.end_events.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -109,22 +102,21 @@ impl Consensus {
         self.set_elections_enabled(false);
     }
 
-    pub(in crate::consensus) fn is_shutting_down(&self) -> bool {
+    pub(crate) fn is_shutting_down(&self) -> bool {
         self.transfers.is_stopping.load(Ordering::Relaxed)
     }
 
     /// Records that the leader of `term` asks `to` to take over. The leader sends this request to every voter.
-    pub(in crate::consensus) fn record_transfer_request(&self, term: u64, to: u64) {
+    pub(crate) fn record_transfer_request(&self, term: u64, to: u64) {
         self.transfers.mark_leadership_vacant(term);
         if to == self.node() {
-            self.transfers
-                .update_end_events(|end_events| end_events.asked_to_take_over = Some(InstantInTerm::now(term)));
+            self.transfers.end_events.locked().asked_to_take_over = Some(InstantInTerm::now(term));
         }
     }
 
     /// Forgets that this node was asked to take over, after openraft has refused the request.
-    pub(in crate::consensus) fn forget_transfer_request(&self) {
-        self.transfers.update_end_events(|end_events| end_events.asked_to_take_over = None);
+    pub(crate) fn forget_transfer_request(&self) {
+        self.transfers.end_events.locked().asked_to_take_over = None;
     }
 
     /// Records that the leader of `term` has given up the leadership, for example when the log announces a handover and that
@@ -135,7 +127,7 @@ impl Consensus {
 
     /// Marks the leadership as vacant if no leader is heard and this node refused a pre-vote from a shorter log. During a pause,
     /// no node could be elected otherwise, because this node would never stand.
-    pub(in crate::consensus) fn mark_vacant_after_refused_pre_vote(
+    pub(crate) fn mark_vacant_after_refused_pre_vote(
         &self,
         candidate_last: Option<LogId>,
         answer: &VoteResponse<TypeConfig>,
@@ -153,12 +145,7 @@ impl Consensus {
 
     /// Transfers this node's leadership of `term` to a voter that the caller has checked, and waits until that voter leads.
     /// Dropping the future stops neither the transfer nor the election that follows a failed transfer.
-    pub(in crate::consensus) async fn transfer_and_wait(
-        &self,
-        to: u64,
-        term: u64,
-        deadline: Instant,
-    ) -> Result<(), TransferError> {
+    pub(crate) async fn transfer_and_wait(&self, to: u64, term: u64, deadline: Instant) -> Result<(), TransferError> {
         let consensus = self.clone();
         work::spawn(async move { consensus.transfer_or_start_election(to, term).await });
         let node = self.node();
@@ -176,9 +163,7 @@ impl Consensus {
                     Some(_) if current_term > term => return Err(TransferError::TimedOut { node: to }),
                     _ => {}
                 }
-                if metrics.changed().await.is_err() {
-                    return Err(TransferError::Stopped);
-                }
+                metrics.changed().await.map_err(|_| TransferError::Stopped)?;
             }
         });
         takeover.await.unwrap_or(Err(TransferError::TimedOut { node: to }))
@@ -186,18 +171,14 @@ impl Consensus {
 
     async fn transfer_or_start_election(&self, to: u64, term: u64) {
         self.transfers.mark_leadership_vacant(term);
-        self.transfers.update_end_events(|end_events| end_events.handover_began = Some(InstantInTerm::now(term)));
+        self.transfers.end_events.locked().handover_began = Some(InstantInTerm::now(term));
         if self.raft.trigger().transfer_leader(to).await.is_err() {
             return;
         }
         let leads = |metrics: &Metrics| metrics.state == ServerState::Leader && metrics.current_term == term;
         let mut metrics = self.raft.metrics();
         let leadership_end = timeout(self.handover_time_max(), async {
-            while leads(&metrics.borrow_watched()) {
-                if metrics.changed().await.is_err() {
-                    return;
-                }
-            }
+            while leads(&metrics.borrow_watched()) && metrics.changed().await.is_ok() {}
         });
         if leadership_end.await.is_ok() || !leads(&metrics.borrow_watched()) {
             return;

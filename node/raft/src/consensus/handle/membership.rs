@@ -4,7 +4,7 @@
 
 use crate::consensus::adapter::raft_config::APPEND_ENTRIES_MAX;
 use plantao_text::{Phrase, text};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::PoisonError;
 use std::time::Duration;
 
@@ -110,6 +110,8 @@ pub enum MembershipChangeError {
     Unknown,
 }
 
+type ChangeResult<T = ()> = Result<T, MembershipChangeError>;
+
 /// Whether a voter that loses its vote stays a member.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum KeepAsLearner {
@@ -123,10 +125,7 @@ impl Consensus {
     /// # Errors
     /// See [`TransferError`].
     pub async fn transfer_leader(&self, to: u64, deadline: Instant) -> Result<(), TransferError> {
-        let status = self.status();
-        if !status.is_leader() {
-            return Err(TransferError::NotLeader { leader: status.leader });
-        }
+        let status = self.leader_status()?;
         if to == status.node {
             return Ok(());
         }
@@ -164,10 +163,7 @@ impl Consensus {
     /// # Errors
     /// `NotLeader`, or `NoCandidate` within two heartbeat intervals.
     pub async fn choose_successor(&self, deadline: Instant) -> Result<u64, TransferError> {
-        let status = self.status();
-        if !status.is_leader() {
-            return Err(TransferError::NotLeader { leader: status.leader });
-        }
+        self.leader_status()?;
         self.best_responding_successor(deadline).await.ok_or(TransferError::NoCandidate)
     }
 
@@ -176,10 +172,7 @@ impl Consensus {
     /// # Errors
     /// See [`TransferError`].
     pub fn check_transfer(&self, to: u64) -> Result<(), TransferError> {
-        let status = self.status();
-        if !status.is_leader() {
-            return Err(TransferError::NotLeader { leader: status.leader });
-        }
+        let status = self.leader_status()?;
         if to == status.node { Ok(()) } else { self.check_successor(&status, to) }
     }
 
@@ -211,16 +204,13 @@ impl Consensus {
             if responder == Some(best) {
                 return responder;
             }
-            match timeout_at(deadline, metrics.changed()).await {
-                Ok(Ok(())) => {}
-                // Take the best voter that has responded, rather than wait longer.
-                Ok(Err(_)) | Err(_) => return responder,
-            }
+            // After the deadline, take the best voter that has responded, rather than wait longer.
+            let Ok(Ok(())) = timeout_at(deadline, metrics.changed()).await else { return responder };
         }
     }
 
     /// Voters that could take over now, the best first.
-    pub(in crate::consensus) fn ranked_successors(&self, status: &RaftStatus) -> impl Iterator<Item = u64> + use<> {
+    pub(crate) fn ranked_successors(&self, status: &RaftStatus) -> impl Iterator<Item = u64> + use<> {
         let mut eligible: Vec<&MemberStatus> =
             status.members.iter().filter(|member| self.check_successor(status, member.id).is_ok()).collect();
         let leader_preference = self.leader_preference();
@@ -259,42 +249,35 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn add_learner(&self, node: u64, member: Member, deadline: Instant) -> Result<(), MembershipChangeError> {
+    pub async fn add_learner(&self, node: u64, member: Member, deadline: Instant) -> ChangeResult {
         let _guard = self.lock_membership_change()?;
         if let Some(known) = self.status().member(node) {
             // Do not compare addresses: `set_member_address` may have changed the address since the node joined.
             let is_same_member = (&known.member.name, known.member.keyed) == (&member.name, member.keyed);
             return if is_same_member { Ok(()) } else { Err(MembershipChangeError::IdTaken { node }) };
         }
-        self.change_membership(ChangeMembers::AddNodes(BTreeMap::from([(node, member)])), KeepAsLearner::No, deadline)
-            .await
+        self.change_membership(ChangeMembers::AddNodes([(node, member)].into()), KeepAsLearner::No, deadline).await
     }
 
     /// Changes a member's peer address. The set of voters stays the same.
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn set_member_address(
-        &self,
-        node: u64,
-        address: String,
-        deadline: Instant,
-    ) -> Result<(), MembershipChangeError> {
+    pub async fn set_member_address(&self, node: u64, address: String, deadline: Instant) -> ChangeResult {
         let _guard = self.lock_membership_change()?;
         let member = self.status().member(node).ok_or(MembershipChangeError::NotMember { node })?.member.clone();
         if member.peer_address == address {
             return Ok(());
         }
         let member = Member { peer_address: address, ..member };
-        self.change_membership(ChangeMembers::SetNodes(BTreeMap::from([(node, member)])), KeepAsLearner::Yes, deadline)
-            .await
+        self.change_membership(ChangeMembers::SetNodes([(node, member)].into()), KeepAsLearner::Yes, deadline).await
     }
 
     /// Promotes a learner that has caught up. Promoting a voter does nothing.
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn promote_learner(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
+    pub async fn promote_learner(&self, node: u64, deadline: Instant) -> ChangeResult {
         let _guard = self.lock_membership_change()?;
         let status = self.status();
         let member = status.member(node).ok_or(MembershipChangeError::NotMember { node })?;
@@ -305,14 +288,14 @@ impl Consensus {
         if lag > LAG_MAX {
             return Err(MembershipChangeError::Behind { node, lag });
         }
-        self.change_membership(ChangeMembers::AddVoterIds(BTreeSet::from([node])), KeepAsLearner::No, deadline).await
+        self.change_membership(ChangeMembers::AddVoterIds([node].into()), KeepAsLearner::No, deadline).await
     }
 
     /// Demotes a voter to a learner. Demoting a learner does nothing.
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn demote_voter(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
+    pub async fn demote_voter(&self, node: u64, deadline: Instant) -> ChangeResult {
         let _guard = self.lock_membership_change()?;
         let status = self.status();
         let member = status.member(node).ok_or(MembershipChangeError::NotMember { node })?;
@@ -320,7 +303,7 @@ impl Consensus {
             return Ok(());
         }
         self.check_can_demote(&status, node)?;
-        self.change_membership(ChangeMembers::RemoveVoters(BTreeSet::from([node])), KeepAsLearner::Yes, deadline).await
+        self.change_membership(ChangeMembers::RemoveVoters([node].into()), KeepAsLearner::Yes, deadline).await
     }
 
     /// Promotes the caught-up learner `promoted` and demotes the voter `demoted` in one joint change, so that the number of
@@ -328,12 +311,7 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn swap_voter(
-        &self,
-        promoted: u64,
-        demoted: u64,
-        deadline: Instant,
-    ) -> Result<(), MembershipChangeError> {
+    pub async fn swap_voter(&self, promoted: u64, demoted: u64, deadline: Instant) -> ChangeResult {
         let _guard = self.lock_membership_change()?;
         let status = self.status();
         let member = status.member(promoted).ok_or(MembershipChangeError::NotMember { node: promoted })?;
@@ -342,8 +320,7 @@ impl Consensus {
             return Err(MembershipChangeError::Behind { node: promoted, lag });
         }
         self.check_can_demote(&status, demoted)?;
-        let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
-        let new_voters = voters.filter(|id| *id != demoted).chain([promoted]).collect();
+        let new_voters = status.voter_ids().filter(|id| *id != demoted).chain([promoted]).collect();
         self.change_membership(ChangeMembers::ReplaceAllVoters(new_voters), KeepAsLearner::Yes, deadline).await
     }
 
@@ -352,7 +329,7 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`MembershipChangeError`]; `InProgress` while this leader makes a change itself.
-    pub async fn finish_joint_change(&self, deadline: Instant) -> Result<bool, MembershipChangeError> {
+    pub async fn finish_joint_change(&self, deadline: Instant) -> ChangeResult<bool> {
         let _guard = self.membership_lock.try_lock().map_err(|_| MembershipChangeError::InProgress)?;
         let target_voters: Option<BTreeSet<u64>> = {
             let metrics = self.raft.metrics();
@@ -368,24 +345,23 @@ impl Consensus {
             return transfer_result.map(|()| true).map_err(|_| MembershipChangeError::IsLeader { node: self.node() });
         }
         // An empty change takes a joint membership to its target configuration.
-        self.change_membership(ChangeMembers::AddVoterIds(BTreeSet::new()), KeepAsLearner::Yes, deadline)
-            .await
-            .map(|()| true)
+        self.change_membership(ChangeMembers::AddVoterIds(BTreeSet::new()), KeepAsLearner::Yes, deadline).await?;
+        Ok(true)
     }
 
-    fn check_can_demote(&self, status: &RaftStatus, node: u64) -> Result<(), MembershipChangeError> {
+    fn check_can_demote(&self, status: &RaftStatus, node: u64) -> ChangeResult {
         if node == self.node() {
             return Err(MembershipChangeError::IsLeader { node });
         }
-        let others = status.members.iter().filter(|member| member.voter && member.id != node).count();
-        if others == 0 { Err(MembershipChangeError::LastVoter { node }) } else { Ok(()) }
+        let is_last = status.voter_ids().all(|voter| voter == node);
+        if is_last { Err(MembershipChangeError::LastVoter { node }) } else { Ok(()) }
     }
 
     /// Removes a voter or a learner from the membership. Its node id is never reused.
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn remove_member(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
+    pub async fn remove_member(&self, node: u64, deadline: Instant) -> ChangeResult {
         let _guard = self.lock_membership_change()?;
         if node == self.node() {
             return Err(MembershipChangeError::IsLeader { node });
@@ -393,19 +369,24 @@ impl Consensus {
         let status = self.status();
         let Some(member) = status.member(node) else { return Ok(()) };
         if member.voter {
-            if status.members.iter().filter(|member| member.voter).count() == 1 {
+            if status.voters().count() == 1 {
                 return Err(MembershipChangeError::LastVoter { node });
             }
-            self.change_membership(ChangeMembers::RemoveVoters(BTreeSet::from([node])), KeepAsLearner::No, deadline)
-                .await?;
+            self.change_membership(ChangeMembers::RemoveVoters([node].into()), KeepAsLearner::No, deadline).await?;
         }
         if self.status().member(node).is_none() {
             return Ok(());
         }
-        self.change_membership(ChangeMembers::RemoveNodes(BTreeSet::from([node])), KeepAsLearner::No, deadline).await
+        self.change_membership(ChangeMembers::RemoveNodes([node].into()), KeepAsLearner::No, deadline).await
     }
 
-    fn lock_membership_change(&self) -> Result<tokio::sync::MutexGuard<'_, ()>, MembershipChangeError> {
+    /// Returns this node's status if it leads.
+    fn leader_status(&self) -> Result<RaftStatus, TransferError> {
+        let status = self.status();
+        if status.is_leader() { Ok(status) } else { Err(TransferError::NotLeader { leader: status.leader }) }
+    }
+
+    fn lock_membership_change(&self) -> ChangeResult<tokio::sync::MutexGuard<'_, ()>> {
         let guard = self.membership_lock.try_lock().map_err(|_| MembershipChangeError::InProgress)?;
         let status = self.status();
         if !status.is_leader() {
@@ -425,10 +406,8 @@ impl Consensus {
         members: ChangeMembers<u64, Member>,
         retain: KeepAsLearner,
         deadline: Instant,
-    ) -> Result<(), MembershipChangeError> {
-        let retain = retain == KeepAsLearner::Yes;
-        let result = timeout_at(deadline, self.raft.change_membership(members, retain)).await;
-        match result {
+    ) -> ChangeResult {
+        match timeout_at(deadline, self.raft.change_membership(members, retain == KeepAsLearner::Yes)).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(RaftError::APIError(error))) => Err(match error {
                 ClientWriteError::ForwardToLeader(forward) => {

@@ -217,12 +217,10 @@ impl Consensus {
             .map_err(|error| StartError::Raft(Box::new(error)))?;
         parts.rollback_detector.observe_raft(&raft);
         parts.pacer.observe_raft(&raft, parts.timers);
+        let round_max = parts.timers.election_max();
+        let round_trips = parts.pacer.round_trips.clone();
         let shared = Arc::new(ConsensusState {
-            read_index_batcher: ReadIndexBatcher::start_on_leader(
-                raft.clone(),
-                parts.timers.election_max(),
-                parts.pacer.round_trips.clone(),
-            ),
+            read_index_batcher: ReadIndexBatcher::start_on_leader(raft.clone(), round_max, round_trips),
             raft,
             timers: parts.timers,
             clocks: parts.clocks,
@@ -234,7 +232,7 @@ impl Consensus {
             pacer: parts.pacer,
             rollback_detector: parts.rollback_detector,
             digest_comparer,
-            incarnations: NewestIncarnation::new(),
+            incarnations: NewestIncarnation::default(),
             membership_lock: Mutex::default(),
             state_machine: parts.state_machine,
             applier,
@@ -276,9 +274,8 @@ impl Consensus {
             // undone.
             self.wait_for_peer_clocks().await;
             let mut payload = BytesMut::from(envelope);
-            self.state_machine
-                .stamp_proposal(&mut payload, self.next_timestamp(request_deadline))
-                .map_err(ProposeError::Malformed)?;
+            let stamp = self.next_timestamp(request_deadline);
+            self.state_machine.stamp_proposal(&mut payload, stamp).map_err(ProposeError::Malformed)?;
 
             let (responder, answer) = ProgressResponder::complete_only();
             let answer = InFlightProposal { answer: Some((answer, permit)), runtime: self.runtime.clone() };
@@ -294,10 +291,8 @@ impl Consensus {
                         // heartbeat.
                         let is_from_current_leader =
                             |id: &LogId| self.raft.metrics().borrow_watched().vote.leader_id == id.leader_id;
-                        Ok(ApplyResponse {
-                            committed: Some(response.log_id).filter(is_from_current_leader),
-                            ..response.data
-                        })
+                        let committed = Some(response.log_id).filter(is_from_current_leader);
+                        Ok(ApplyResponse { committed, ..response.data })
                     }
                     // openraft returns this error only before it appends the entry. Afterwards it returns `LogEntryDiscarded`.
                     Some(Err(ClientWriteError::ForwardToLeader(forward))) => {
@@ -527,24 +522,21 @@ impl Consensus {
     pub fn wait_for_fatal_error(&self) -> impl Future<Output = RaftStopped> + Send + use<> {
         let mut metrics = self.raft.metrics();
         async move {
-            loop {
+            let fatal = loop {
                 let state = metrics.borrow_watched().running_state.clone();
-                match state {
-                    Ok(()) => {}
-                    // An orderly shutdown is not fatal.
-                    Err(Fatal::Stopped) => std::future::pending().await,
-                    Err(fatal) => return RaftStopped { reason: fatal.to_string() },
+                if let Err(fatal) = state {
+                    break fatal;
                 }
                 if metrics.changed().await.is_err() {
-                    let state = metrics.borrow_watched().running_state.clone();
-                    match state {
-                        // An orderly stop updates the state before the channel closes, so Raft must have panicked.
-                        Ok(()) => return RaftStopped { reason: Fatal::<TypeConfig>::Panicked.to_string() },
-                        Err(Fatal::Stopped) => std::future::pending().await,
-                        Err(fatal) => return RaftStopped { reason: fatal.to_string() },
-                    }
+                    // An orderly stop updates the state before the channel closes, so without an error Raft must have panicked.
+                    break metrics.borrow_watched().running_state.clone().err().unwrap_or(Fatal::Panicked);
                 }
                 sleep(METRICS_POLL_INTERVAL).await;
+            };
+            match fatal {
+                // An orderly shutdown is not fatal.
+                Fatal::Stopped => std::future::pending().await,
+                fatal => RaftStopped { reason: fatal.to_string() },
             }
         }
     }

@@ -1,8 +1,9 @@
 //! Infers from heartbeats and Hellos that a linearizable read would succeed now. Monitoring uses this instead of a test read
 //! every second, which would cause a round of heartbeats each time. No real read relies on this module.
 
+use crate::locked::Locked as _;
 use plantao_proto::peer::v1 as wire;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -32,12 +33,12 @@ impl QuorumTracker {
     }
 
     pub(crate) fn record_confirmed_commit(&self, committed: u64) {
-        self.evidence.lock().unwrap_or_else(PoisonError::into_inner).heartbeat = Some((Instant::now(), committed));
+        self.evidence.locked().heartbeat = Some((Instant::now(), committed));
     }
 
     pub(crate) fn record_hello_response(&self, peer: u64, answer: &wire::HelloResponse) {
         if answer.leader_id == peer {
-            self.evidence.lock().unwrap_or_else(PoisonError::into_inner).leader_hello = Some((peer, Instant::now()));
+            self.evidence.locked().leader_hello = Some((peer, Instant::now()));
         }
     }
 }
@@ -52,8 +53,7 @@ impl Consensus {
             return self.pacer.has_recent_majority_ack()
                 && self.applied_progress().index >= self.status().committed_index;
         }
-        let QuorumEvidence { heartbeat, leader_hello } =
-            *self.quorum_tracker.evidence.lock().unwrap_or_else(PoisonError::into_inner);
+        let QuorumEvidence { heartbeat, leader_hello } = *self.quorum_tracker.evidence.locked();
         let heard_within = self.timers().heartbeat() * 8 / 5;
         heartbeat.is_some_and(|(received_at, committed)| {
             received_at.elapsed() <= heard_within && self.applied_progress().index >= committed

@@ -2,10 +2,11 @@
 //! none, so it must not lead.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use crate::consensus::handle::Consensus;
+use crate::locked::Locked as _;
 use plantao_node_store::storage::state::RowsVerification;
 
 /// A peer's report expires after this long. Peers are asked every second.
@@ -14,7 +15,7 @@ const REPORT_TTL: Duration = Duration::from_secs(15);
 const NODES_MAX: usize = 64;
 
 /// The verification progress of this node and of its peers.
-pub(in crate::consensus) struct VerificationTracker {
+pub(crate) struct VerificationTracker {
     local: RowsVerification,
     /// The percentage of rows that each peer has verified, and when the peer reported it.
     peers: Mutex<BTreeMap<u64, (u32, Instant)>>,
@@ -22,13 +23,13 @@ pub(in crate::consensus) struct VerificationTracker {
 
 impl VerificationTracker {
     /// `local` is the verification state of this node's rows.
-    pub(in crate::consensus) fn new(local: RowsVerification) -> Self {
+    pub(crate) fn new(local: RowsVerification) -> Self {
         Self { local, peers: Mutex::default() }
     }
 
     /// Records a peer's progress. `None` means that its rows are verified, or that its version verifies them before starting.
-    pub(in crate::consensus) fn record_peer_percent(&self, peer: u64, verified_percent: Option<u32>, now: Instant) {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn record_peer_percent(&self, peer: u64, verified_percent: Option<u32>, now: Instant) {
+        let mut peers = self.peers.locked();
         match verified_percent {
             None => drop(peers.remove(&peer)),
             Some(percent) if peers.len() < NODES_MAX || peers.contains_key(&peer) => {
@@ -40,7 +41,7 @@ impl VerificationTracker {
 
     /// Returns the percentage that a peer has verified. `None` if the peer has finished, or has no recent report.
     fn peer_percent(&self, peer: u64, now: Instant) -> Option<u32> {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let peers = self.peers.locked();
         let report = peers.get(&peer).filter(|(_, at)| now.saturating_duration_since(*at) <= REPORT_TTL);
         report.map(|(percent, _)| *percent)
     }
@@ -48,7 +49,7 @@ impl VerificationTracker {
 
 impl Consensus {
     /// Whether this node's rows are verified. Until then it applies nothing and does not lead.
-    pub(in crate::consensus) fn are_rows_verified(&self) -> bool {
+    pub(crate) fn are_rows_verified(&self) -> bool {
         self.row_verification.local.is_verified()
     }
 
@@ -59,10 +60,6 @@ impl Consensus {
             return u32::try_from(verifying.percent()).ok();
         }
         self.row_verification.peer_percent(node, Instant::now())
-    }
-
-    pub(in crate::consensus) fn row_verification(&self) -> &VerificationTracker {
-        &self.row_verification
     }
 }
 

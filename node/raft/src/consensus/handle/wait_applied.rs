@@ -3,8 +3,6 @@
 //! The leader sends its commit index only after the follower has acknowledged the entry. For a follower that is far from the
 //! majority, that is one round trip after the response to the write, which already names the committed entry.
 
-use std::sync::PoisonError;
-
 use openraft::async_runtime::WatchReceiver;
 use openraft::raft::AppendEntriesRequest;
 use tokio::time::{Instant, timeout_at};
@@ -12,10 +10,11 @@ use tokio::time::{Instant, timeout_at};
 use crate::consensus::adapter::state_machine::AppliedProgress;
 use crate::consensus::adapter::types::{ApplyResponse, LogId, Vote};
 use crate::consensus::handle::{ApplyTimeout, Consensus};
+use crate::locked::Locked as _;
 
 impl Consensus {
-    pub(in crate::consensus) fn record_own_commit(&self, applied: &ApplyResponse) {
-        let mut latest = self.last_own_commit.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn record_own_commit(&self, applied: &ApplyResponse) {
+        let mut latest = self.last_own_commit.locked();
         *latest = applied.committed.max(*latest);
     }
 
@@ -24,7 +23,7 @@ impl Consensus {
     /// # Errors
     /// This node has not applied `index` by the `deadline`, or it has stopped.
     pub async fn wait_until_applied(&self, index: u64, deadline: Instant) -> Result<AppliedProgress, ApplyTimeout> {
-        let latest = *self.last_own_commit.lock().unwrap_or_else(PoisonError::into_inner);
+        let latest = *self.last_own_commit.locked();
         let commit_early = async {
             if let Some(entry) = latest.filter(|entry| entry.index >= index) {
                 self.commit_once_in_log(entry).await;
@@ -54,12 +53,8 @@ impl Consensus {
         let may_apply = self.are_rows_verified() && self.rollback_detector.check_not_suspended().is_ok();
         if is_in_log && may_apply && entry.leader_id.node_id != self.node() {
             let vote = Vote { leader_id: entry.leader_id, committed: true };
-            let mut heartbeat = AppendEntriesRequest {
-                vote,
-                prev_log_id: Some(entry),
-                entries: Vec::new(),
-                leader_commit: Some(entry),
-            };
+            let id = Some(entry);
+            let mut heartbeat = AppendEntriesRequest { vote, prev_log_id: id, entries: vec![], leader_commit: id };
             if self.withhold_commit_index(&mut heartbeat).is_none() {
                 self.raft.append_entries(heartbeat).await.ok()?.ok()?;
             }

@@ -20,8 +20,7 @@ use tokio::time::{Instant, sleep};
 use crate::consensus::convert;
 use crate::consensus::convert::LocalIdentity;
 use crate::consensus::handle::Consensus;
-use crate::consensus::hello::call;
-use crate::consensus::hello::call::HelloPayload;
+use crate::consensus::hello::call::HelloSender;
 use crate::consensus::hello::link_probe::hello_targets;
 use crate::consensus::identity::digest_comparison::DigestComparer;
 use crate::consensus::identity::incarnations::incarnation_in_refusal;
@@ -125,22 +124,15 @@ impl HelloAnnouncer<'_> {
         };
         let mut exchanges: BTreeMap<u64, HelloExchange> =
             join_all(members.iter().map(prepare)).await.into_iter().collect();
-        let payload_for = |id| {
-            exchanges
-                .get(&id)
-                .map_or_else(HelloPayload::default, |exchange| HelloPayload::from_exchange(exchange, Vec::new()))
-        };
-        let answers =
-            call::send_hello_to_all(members.to_vec(), identity, newest_level, payload_for, channels, time_max).await;
+        let sender =
+            HelloSender { identity, newest_level, channels: channels.clone(), deadline: Instant::now() + time_max };
+        let answers = sender.send_to_all(members.to_vec(), &exchanges).await;
         let mut round = HelloRound::default();
         for (responder, hello_response) in answers {
             match (hello_response, exchanges.remove(&responder)) {
                 (Ok(mut hello_response), Some(exchange)) => {
-                    round.record_response(
-                        responder,
-                        exchange.position_report.as_ref().is_some_and(|own_report| own_report.suspended),
-                        &hello_response,
-                    );
+                    let was_suspended = exchange.position_report.as_ref().is_some_and(|report| report.suspended);
+                    round.record_response(responder, was_suspended, &hello_response);
                     rollback_detector.suspend_if_digest_outvoted(digest_comparer, &exchange, &hello_response).await;
                     rollback_detector.on_hello_response(exchange, &mut hello_response, hears_leader).await;
                 }
@@ -160,20 +152,14 @@ impl HelloRound {
     /// Records the response of `responder`. `was_suspended` means that the request reported this node as suspended; a peer saves
     /// nothing from such a request.
     fn record_response(&mut self, responder: u64, was_suspended: bool, hello_response: &HelloResponse) {
-        self.reports.extend(hello_response.links.iter().filter(|report| report.node_id == responder).cloned());
+        let own_reports = || hello_response.links.iter().filter(|report| report.node_id == responder);
+        self.reports.extend(own_reports().cloned());
         // A member saves no starts if it is suspended, or if its version does not report starts.
         let active_report = hello_response.standing.as_ref().filter(|peer_report| !peer_report.suspended);
-        self.must_save_start.insert(
-            responder,
-            active_report.is_some()
-                && (was_suspended || hello_response.objection.is_some() || hello_response.start_unsaved),
-        );
+        let is_unsaved = was_suspended || hello_response.objection.is_some() || hello_response.start_unsaved;
+        self.must_save_start.insert(responder, active_report.is_some() && is_unsaved);
         if active_report.is_some_and(|peer_report| peer_report.led) {
-            let links = hello_response
-                .links
-                .iter()
-                .filter(|report| report.node_id == responder)
-                .flat_map(|report| &report.peers);
+            let links = own_reports().flat_map(|report| &report.peers);
             self.reachable_nodes.extend(links.filter(|peer| peer.reachable).map(|peer| peer.node_id));
         }
     }
@@ -181,9 +167,7 @@ impl HelloRound {
     /// Returns the running voters that have not saved this start. `settled` remembers the finished members between rounds.
     fn unconfirmed_voters(&self, voters: &BTreeSet<u64>, settled_members: &mut BTreeSet<u64>) -> Vec<u64> {
         settled_members.retain(|member| !self.must_save_start.contains_key(member));
-        settled_members.extend(
-            self.must_save_start.iter().filter(|(_, must_save_start)| !**must_save_start).map(|(member, _)| *member),
-        );
+        settled_members.extend(self.must_save_start.iter().filter(|(_, is_due)| !**is_due).map(|(member, _)| *member));
         let is_running = |voter: &u64| self.must_save_start.contains_key(voter) || self.reachable_nodes.contains(voter);
         voters.difference(settled_members).copied().filter(is_running).collect()
     }
@@ -195,17 +179,11 @@ pub async fn announce_stop(consensus: &Consensus, identity: LocalIdentity, chann
     let status = consensus.status();
     let rollback_detector = consensus.rollback_detector();
     let address = |id| Some((id, status.member(id)?.member.peer_address.clone()));
-    let members: Vec<(u64, String)> = hello_targets(&status).into_iter().filter_map(address).collect();
+    let members: &Vec<(u64, String)> = &hello_targets(&status).into_iter().filter_map(address).collect();
     let newest_level = consensus.levels().newest_level();
-    let announcement = HelloAnnouncer {
-        members: &members,
-        identity,
-        newest_level,
-        rollback_detector,
-        digest_comparer: consensus.digest_comparer(),
-        channels,
-    };
-    announcement.send_hello_round(status.leader.is_some(), STOP_TIME_MAX).await;
+    let digest_comparer = consensus.digest_comparer();
+    let announcer = HelloAnnouncer { members, identity, newest_level, rollback_detector, digest_comparer, channels };
+    announcer.send_hello_round(status.leader.is_some(), STOP_TIME_MAX).await;
     rollback_detector.save_peer_histories().await;
 }
 

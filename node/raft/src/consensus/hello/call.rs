@@ -2,46 +2,23 @@
 //! monitoring, version checks, incarnation checks and `rollback_detector` all send it, and each uses its own part of the
 //! response.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use plantao_proto::peer::v1::forward_service_client::ForwardServiceClient;
-use plantao_proto::peer::v1::{ChainLink, HelloRequest, HelloResponse, LinkReport, Objection, PeerHeader, Standing};
+use plantao_proto::peer::v1::{HelloRequest, HelloResponse, LinkReport, PeerHeader};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
-use tonic::{Response, Status, Streaming};
+use tonic::{Response, Status};
 
 use crate::consensus::convert::LocalIdentity;
 use crate::consensus::identity::rollback_detector::HelloExchange;
 use crate::consensus::links::abridge::AbridgeState;
-use crate::consensus::links::call_pool::{CallPool, StreamingMethod};
+use crate::consensus::links::call_pool::{CallPool, OpenResult, StreamingMethod};
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_store::storage::metadata::level::LEVEL_FIRST;
-
-/// The data that the caller sends with a Hello.
-#[derive(Default)]
-pub(in crate::consensus) struct HelloPayload {
-    pub(in crate::consensus) links: Vec<LinkReport>,
-    /// The caller's progress report.
-    pub(in crate::consensus) progress_report: Option<Standing>,
-    /// The caller's objection to the called node.
-    pub(in crate::consensus) objection: Option<Objection>,
-    pub(in crate::consensus) audit_digest: Option<ChainLink>,
-}
-
-impl HelloPayload {
-    /// Combines the rollback and clone checks in `exchange` with the link reports.
-    pub(in crate::consensus) fn from_exchange(exchange: &HelloExchange, links: Vec<LinkReport>) -> Self {
-        Self {
-            links,
-            progress_report: exchange.position_report.clone(),
-            objection: exchange.objection.clone(),
-            audit_digest: exchange.audit_digest.clone(),
-        }
-    }
-}
 
 /// The streaming call that carries repeated Hellos.
 struct HelloStream {
@@ -61,49 +38,9 @@ impl StreamingMethod for HelloStream {
         received.restore(answer)
     }
 
-    async fn open_stream(
-        mut self,
-        requests: ReceiverStream<HelloRequest>,
-    ) -> Result<Response<Streaming<HelloResponse>>, Status> {
+    async fn open_stream(mut self, requests: ReceiverStream<HelloRequest>) -> OpenResult<HelloResponse> {
         self.client.hellos(requests).await
     }
-}
-
-fn hello_request(
-    id: u64,
-    identity: LocalIdentity,
-    newest_level: u32,
-    payload: HelloPayload,
-    channels: &PeerChannels,
-) -> HelloRequest {
-    let HelloPayload { links, progress_report, objection, audit_digest } = payload;
-    HelloRequest {
-        header: Some(PeerHeader { standing: progress_report, ..identity.header(id) }),
-        format_min: LEVEL_FIRST,
-        format_max: newest_level,
-        links,
-        objection,
-        chain: audit_digest,
-        round_trip_ms: channels.tunnels().round_trips().longest_measured_ms(),
-        steps: Vec::new(),
-    }
-}
-
-/// Sends one Hello to a node, whose certificate must carry the node's id. Returns `None` if no channel could be made, or if the
-/// node did not respond before the deadline.
-pub(in crate::consensus) async fn send_hello(
-    id: u64,
-    address: &str,
-    identity: LocalIdentity,
-    newest_level: u32,
-    payload: HelloPayload,
-    channels: &PeerChannels,
-    deadline: Instant,
-) -> Option<Result<HelloResponse, Status>> {
-    let mut client = ForwardServiceClient::new(channels.channel(id, address, Lane::Forward).ok()?);
-    let answer =
-        timeout_at(deadline, client.hello(hello_request(id, identity, newest_level, payload, channels))).await.ok()?;
-    Some(answer.map(Response::into_inner))
 }
 
 /// The open call to one peer.
@@ -114,50 +51,69 @@ struct HelloCall {
     is_node: AtomicBool,
 }
 
-/// As [`send_hello`], but reuses a streaming call, for a node that gets a Hello every second.
-pub(in crate::consensus) async fn send_hello_on_stream(
-    id: u64,
-    address: &str,
-    identity: LocalIdentity,
-    newest_level: u32,
-    payload: HelloPayload,
-    channels: &PeerChannels,
-    deadline: Instant,
-) -> Option<Result<HelloResponse, Status>> {
-    let (channel, call) = channels.channel_with_state::<HelloCall>(id, address, Lane::Forward).ok()?;
-    let answer = if call.is_node.swap(false, Ordering::Relaxed) {
-        let request = hello_request(id, identity, newest_level, payload, channels);
-        let stream = HelloStream { client: ForwardServiceClient::new(channel) };
-        timeout_at(deadline, call.calls.send_request(stream, request)).await.ok()?
-    } else {
-        send_hello(id, address, identity, newest_level, payload, channels, deadline).await?
-    };
-    call.is_node.store(answer.as_ref().is_ok_and(|answer| !answer.only_relays), Ordering::Relaxed);
-    Some(answer)
+pub(crate) type HelloResult = Result<HelloResponse, Status>;
+
+/// Sends this node's Hellos that share one deadline.
+#[derive(Clone)]
+pub(crate) struct HelloSender {
+    pub(crate) identity: LocalIdentity,
+    pub(crate) newest_level: u32,
+    pub(crate) channels: PeerChannels,
+    pub(crate) deadline: Instant,
 }
 
-/// Sends a Hello to all `nodes` except this node, concurrently, and returns the responses that arrive within `time_max`.
-pub(in crate::consensus) async fn send_hello_to_all(
-    nodes: Vec<(u64, String)>,
-    identity: LocalIdentity,
-    newest_level: u32,
-    payload_for: impl Fn(u64) -> HelloPayload,
-    channels: &PeerChannels,
-    time_max: Duration,
-) -> Vec<(u64, Result<HelloResponse, Status>)> {
-    let deadline = Instant::now() + time_max;
-    let mut calls = JoinSet::new();
-    for (id, address) in nodes.into_iter().filter(|(id, _)| *id != identity.node) {
-        let channels = channels.clone();
-        let payload = payload_for(id);
-        calls.spawn(async move {
-            let answer = send_hello(id, &address, identity, newest_level, payload, &channels, deadline).await?;
-            Some((id, answer))
-        });
+impl HelloSender {
+    /// Builds the Hello to node `id` from the rollback and clone checks in `exchange`, and the link reports.
+    pub(crate) fn request(&self, id: u64, exchange: Option<&HelloExchange>, links: Vec<LinkReport>) -> HelloRequest {
+        let standing = exchange.and_then(|exchange| exchange.position_report.clone());
+        HelloRequest {
+            header: Some(PeerHeader { standing, ..self.identity.header(id) }),
+            format_min: LEVEL_FIRST,
+            format_max: self.newest_level,
+            links,
+            objection: exchange.and_then(|exchange| exchange.objection.clone()),
+            chain: exchange.and_then(|exchange| exchange.audit_digest.clone()),
+            round_trip_ms: self.channels.tunnels().round_trips().longest_measured_ms(),
+            steps: Vec::new(),
+        }
     }
-    let mut answers = Vec::new();
-    while let Some(answer) = calls.join_next().await {
-        answers.extend(answer.ok().flatten());
+
+    /// Sends one Hello to a node, whose certificate must carry the node's id. Returns `None` if no channel could be made, or if the
+    /// node did not respond before the deadline.
+    pub(crate) async fn send(&self, id: u64, address: &str, request: HelloRequest) -> Option<HelloResult> {
+        let mut client = ForwardServiceClient::new(self.channels.channel(id, address, Lane::Forward).ok()?);
+        Some(timeout_at(self.deadline, client.hello(request)).await.ok()?.map(Response::into_inner))
     }
-    answers
+
+    /// As [`Self::send`], but reuses a streaming call, for a node that gets a Hello every second.
+    pub(crate) async fn send_on_stream(&self, id: u64, address: &str, request: HelloRequest) -> Option<HelloResult> {
+        let (channel, call) = self.channels.channel_with_state::<HelloCall>(id, address, Lane::Forward).ok()?;
+        let answer = if call.is_node.swap(false, Ordering::Relaxed) {
+            let stream = HelloStream { client: ForwardServiceClient::new(channel) };
+            timeout_at(self.deadline, call.calls.send_request(stream, request)).await.ok()?
+        } else {
+            self.send(id, address, request).await?
+        };
+        call.is_node.store(answer.as_ref().is_ok_and(|answer| !answer.only_relays), Ordering::Relaxed);
+        Some(answer)
+    }
+
+    /// Sends a Hello to all `nodes` except this node, concurrently, and returns the responses that arrive before the deadline.
+    pub(crate) async fn send_to_all(
+        &self,
+        nodes: Vec<(u64, String)>,
+        exchanges: &BTreeMap<u64, HelloExchange>,
+    ) -> Vec<(u64, HelloResult)> {
+        let mut calls = JoinSet::new();
+        for (id, address) in nodes.into_iter().filter(|(id, _)| *id != self.identity.node) {
+            let sender = self.clone();
+            let request = self.request(id, exchanges.get(&id), Vec::new());
+            calls.spawn(async move { Some((id, sender.send(id, &address, request).await?)) });
+        }
+        let mut answers = Vec::new();
+        while let Some(answer) = calls.join_next().await {
+            answers.extend(answer.ok().flatten());
+        }
+        answers
+    }
 }

@@ -12,8 +12,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tonic::Code;
 
-use super::call;
-use super::call::HelloPayload;
+use super::call::HelloSender;
 use crate::consensus::convert;
 use crate::consensus::convert::LocalIdentity;
 use crate::consensus::handle::Consensus;
@@ -32,7 +31,7 @@ const CLOCK_TIME_MAX: Duration = Duration::from_millis(500);
 
 /// Returns the peers that get this node's Hellos. A voter calls every member, because it may become leader. A learner calls only
 /// the voters.
-pub(in crate::consensus) fn hello_targets(status: &RaftStatus) -> Vec<u64> {
+pub(crate) fn hello_targets(status: &RaftStatus) -> Vec<u64> {
     let votes = status.member(status.node).is_some_and(|member| member.voter);
     let others = status.members.iter().filter(|member| member.id != status.node && (votes || member.voter));
     others.map(|member| member.id).collect()
@@ -72,10 +71,8 @@ pub async fn monitor_peer_links(
     channels: PeerChannels,
     addresses: ConfiguredAddresses,
 ) {
-    tokio::join!(
-        keep_sending_hellos(consensus, identity, channels.clone(), addresses),
-        keep_improving_routes(&channels)
-    );
+    let hellos = keep_sending_hellos(consensus, identity, channels.clone(), addresses);
+    tokio::join!(hellos, keep_improving_routes(&channels));
 }
 
 async fn keep_sending_hellos(
@@ -106,8 +103,7 @@ async fn keep_sending_hellos(
         let now = Instant::now();
         let learners = status.members.iter().filter(|member| !member.voter).map(|member| member.id);
         consensus.pacer.learners.set_learners(learners, tokio::time::Instant::now());
-        let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
-        consensus.digest_comparer().set_voters(voters.collect(), |node| status.member(node).is_some());
+        consensus.digest_comparer().set_voters(status.voter_ids().collect(), |node| status.member(node).is_some());
         let member = |member: &MemberStatus| (member.id, member.member.peer_address.clone());
         let (members, hints) =
             addresses.peers_and_search_addresses(status.node, status.members.iter().map(member).collect());
@@ -129,24 +125,16 @@ async fn keep_sending_hellos(
         }
         // A node serves as a relay only over links that are reported, so both ends of a control connection greet each other.
         let mut targets = &channels.tunnels().control_connected_nodes() | &map.control_targets;
-        channels
-            .tunnels()
-            .set_tunnel_map(TunnelMap { is_suspended: consensus.rollback_detector().suspension().is_some(), ..map });
+        let is_suspended = consensus.rollback_detector().suspension().is_some();
+        channels.tunnels().set_tunnel_map(TunnelMap { is_suspended, ..map });
         targets.extend(if is_new { members.into_keys().collect() } else { hello_targets(&status) });
         links.retain_called_peers(&targets);
         for peer in targets {
-            let Some(current_address) = routes.address_in_use(peer).map(str::to_owned) else { continue };
+            let Some(address) = routes.address_in_use(peer).map(str::to_owned) else { continue };
             // Each peer has at most one Hello in flight, so a slow peer delays no other peer.
             if in_flight.insert(peer) {
-                let alternative_address = routes.next_address_to_try(peer, links.advertised_address(peer, now), now);
-                calls.spawn(probe_peer(
-                    consensus.clone(),
-                    identity,
-                    channels.clone(),
-                    peer,
-                    current_address,
-                    alternative_address,
-                ));
+                let alternative = routes.next_address_to_try(peer, links.advertised_address(peer, now), now);
+                calls.spawn(probe_peer(consensus.clone(), identity, channels.clone(), peer, address, alternative));
             }
         }
         sleep(if consensus.knows_majority_of_clocks() { HELLO_INTERVAL } else { INITIAL_HELLO_INTERVAL }).await;
@@ -172,28 +160,24 @@ async fn probe_peer(
 ) -> HelloOutcome {
     let links = consensus.reachability();
     let hears_leader = || consensus.status().leader.is_some();
-    let exchange = consensus
-        .rollback_detector()
-        .prepare_hello_with_digest(consensus.digest_comparer(), peer, hears_leader())
-        .await;
+    let rollback_detector = consensus.rollback_detector();
+    let digest_comparer = consensus.digest_comparer();
+    let exchange = rollback_detector.prepare_hello_with_digest(digest_comparer, peer, hears_leader()).await;
     let sent_at = Instant::now();
-    let newest = consensus.levels().newest_level();
-    let payload =
-        || HelloPayload::from_exchange(&exchange, convert::wire_link_reports(links.reports_for_peer(peer, sent_at)));
     let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;
-    let direct_channels = channels.direct_only();
+    let sender = HelloSender { identity, newest_level: consensus.levels().newest_level(), channels, deadline };
+    let direct_sender = HelloSender { channels: sender.channels.direct_only(), ..sender };
+    let reports = || convert::wire_link_reports(links.reports_for_peer(peer, sent_at));
     let alternative_hello = async {
-        let alternative_address = alternative_address?;
+        let address = alternative_address?;
         let answer =
-            call::send_hello(peer, &alternative_address, identity, newest, payload(), &direct_channels, deadline)
-                .await?
-                .ok()?;
-        Some((alternative_address, answer))
+            direct_sender.send(peer, &address, direct_sender.request(peer, Some(&exchange), reports())).await?;
+        Some((address, answer.ok()?))
     };
     let current_hello = async {
         links.response_times().record_hello_sent(peer, sent_at.into());
         let answer =
-            call::send_hello_on_stream(peer, &current_address, identity, newest, payload(), &channels, deadline).await;
+            sender.send_on_stream(peer, &current_address, sender.request(peer, Some(&exchange), reports())).await;
         if let Some(Ok(answer)) = &answer {
             links.response_times().record_hello_answered(peer, Instant::now().into());
             consensus.round_trips().record_round_trip(peer, sent_at.elapsed());
@@ -206,41 +190,33 @@ async fn probe_peer(
         consensus.incarnations().record_from_refusal(refusal);
     }
     let (mut answer, new_address) = match alternative_hello {
-        Some((new_address, alternative_response))
-            if is_not_suspended(&alternative_response)
-                && should_switch_address(peer, answer.as_ref(), &new_address) =>
+        Some((address, response))
+            if is_not_suspended(&response) && should_switch_address(peer, answer.as_ref(), &address) =>
         {
-            tracing::info!(
-                node = peer,
-                address = new_address,
-                before = current_address,
-                "a node is called at another address"
-            );
-            (Some(alternative_response), Some(new_address))
+            tracing::info!(node = peer, address, before = current_address, "a node is called at another address");
+            (Some(response), Some(address))
         }
         _ => (answer.and_then(Result::ok), None),
     };
     let mut is_trusted = false;
     if let Some(answer) = &mut answer {
         is_trusted = is_not_suspended(answer);
-        consensus.rollback_detector().suspend_if_digest_outvoted(consensus.digest_comparer(), &exchange, answer).await;
-        consensus.rollback_detector().on_hello_response(exchange, answer, hears_leader()).await;
+        rollback_detector.suspend_if_digest_outvoted(digest_comparer, &exchange, answer).await;
+        rollback_detector.on_hello_response(exchange, answer, hears_leader()).await;
     }
     let now = Instant::now();
     let has_answered = answer.is_some();
-    let route = if new_address.is_some() { RouteKind::Direct } else { channels.route(peer, Lane::Forward) };
+    let route = if new_address.is_some() { RouteKind::Direct } else { sender.channels.route(peer, Lane::Forward) };
     links.record_route(peer, has_answered.then_some(route), now);
     if let Some(answer) = answer {
         consensus.quorum_tracker.record_hello_response(peer, &answer);
         consensus.record_fitness_report(peer, &answer);
         if is_trusted {
-            links.merge_reports(
-                convert::parse_link_reports(answer.links),
-                consensus.round_trips().earliest_send_time(peer, now),
-            );
+            let reported_at = consensus.round_trips().earliest_send_time(peer, now);
+            links.merge_reports(convert::parse_link_reports(answer.links), reported_at);
         }
         consensus.disk_space().record_peer_space(peer, answer.low_on_room, now);
-        consensus.row_verification().record_peer_percent(peer, answer.verified_percent, now);
+        consensus.row_verification.record_peer_percent(peer, answer.verified_percent, now);
         if sent_at.elapsed() <= CLOCK_TIME_MAX {
             consensus.clocks().record_response_time(peer, answer.now_ms, sent_at);
         }
@@ -261,9 +237,7 @@ fn should_switch_address(peer: u64, answer: Option<&Result<HelloResponse, tonic:
     match answer {
         None => true,
         Some(Ok(response)) if !is_not_suspended(response) => true,
-        Some(Ok(response)) => {
-            response.links.iter().any(|report| report.node_id == peer && report.address == new_address)
-        }
+        Some(Ok(response)) => response.links.iter().any(|own| own.node_id == peer && own.address == new_address),
         // `Unavailable` means that nothing listens there, or that the certificate is another node's. Any other refusal comes from
         // the peer.
         Some(Err(refusal)) => refusal.code() == Code::Unavailable,

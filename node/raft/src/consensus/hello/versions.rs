@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use plantao_proto::peer::v1::HelloResponse;
+use tokio::time::Instant;
 
-use super::call;
-use super::call::HelloPayload;
+use super::call::HelloSender;
 use crate::consensus::convert::LocalIdentity;
 use crate::transport::PeerChannels;
 
@@ -33,11 +33,7 @@ pub struct NodeVersion {
 impl NodeVersion {
     fn from_hello(answer: HelloResponse) -> Self {
         let HelloResponse { mut version, format_min, format_max, applied_index, standing: report, .. } = answer;
-        let mut end = version.len().min(VERSION_BYTES_MAX);
-        while !version.is_char_boundary(end) {
-            end -= 1;
-        }
-        version.truncate(end);
+        version.truncate(version.floor_char_boundary(VERSION_BYTES_MAX));
         let suspended = report.is_some_and(|report| report.suspended);
         Self { version, oldest_level: format_min, newest_level: format_max, applied_index, suspended }
     }
@@ -50,9 +46,9 @@ pub async fn fetch_versions(
     newest_level: u32,
     channels: &PeerChannels,
 ) -> BTreeMap<u64, NodeVersion> {
-    let answers =
-        call::send_hello_to_all(nodes, identity, newest_level, |_| HelloPayload::default(), channels, REQUEST_TIMEOUT)
-            .await;
+    let deadline = Instant::now() + REQUEST_TIMEOUT;
+    let sender = HelloSender { identity, newest_level, channels: channels.clone(), deadline };
+    let answers = sender.send_to_all(nodes, &BTreeMap::new()).await;
     answers.into_iter().filter_map(|(id, answer)| Some((id, NodeVersion::from_hello(answer.ok()?)))).collect()
 }
 

@@ -30,11 +30,9 @@ pub(super) fn wire_peer_progress(progress: PeerProgress) -> wire::Standing {
 pub(super) fn decode_peer_progress(mut report: wire::Standing) -> PeerProgress {
     report.start_ids.truncate(START_IDS_MAX);
     let vote = report.vote.map(|vote| StoredVote { term: vote.term, node: vote.node_id, committed: vote.committed });
-    let progress = DiskProgress {
-        last: report.last.map(parse_stored_entry_id),
-        committed_entry: report.held.map(parse_stored_entry_id),
-        vote,
-    };
+    let last = report.last.map(parse_stored_entry_id);
+    let committed_entry = report.held.map(parse_stored_entry_id);
+    let progress = DiskProgress { last, committed_entry, vote };
     let peer_address = report.peer_address.chars().take(ADDRESS_CHARS_MAX).collect();
     let wire::Standing { starts, start_ids, suspended, disputed, led, .. } = report;
     PeerProgress { starts, start_ids, progress, suspended, disputed, hears_leader: led, peer_address }

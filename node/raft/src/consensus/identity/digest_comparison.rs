@@ -11,9 +11,10 @@
 //! A node compares nothing while it verifies its rows. It takes a gap in its audit trail for damage, not for another timeline.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use crate::locked::Locked as _;
 use plantao_node_store::storage::state::StateStore;
 use plantao_proto::peer::v1::{ChainLink, ChainVerdict, HelloResponse};
 use tokio::time::Instant;
@@ -60,22 +61,20 @@ struct DigestDifference {
 
 impl DigestComparer {
     pub fn new(node: u64, machine: &'static dyn StateMachine, rows: &Arc<dyn StateStore>) -> Self {
-        Self {
-            local_digests: LocalDigests::new(machine, rows),
-            peers: Mutex::new(PeerComparisons { node, ..PeerComparisons::default() }),
-        }
+        let peers = Mutex::new(PeerComparisons { node, ..PeerComparisons::default() });
+        Self { local_digests: LocalDigests::new(machine, rows), peers }
     }
 
     /// Sets the voters, and forgets the nodes that are no longer members.
-    pub(in crate::consensus) fn set_voters(&self, voters: BTreeSet<u64>, is_member: impl Fn(u64) -> bool) {
-        let mut peers = self.peers();
+    pub(crate) fn set_voters(&self, voters: BTreeSet<u64>, is_member: impl Fn(u64) -> bool) {
+        let mut peers = self.peers.locked();
         peers.voters = voters;
         peers.results.retain(|peer, _| is_member(*peer));
     }
 
     /// Returns the index and digest to send in the next Hello to `peer`.
-    pub(in crate::consensus) async fn next_digest_to_send(&self, peer: u64) -> Option<ChainLink> {
-        let known = self.peers().results.get(&peer).copied().unwrap_or_default();
+    pub(crate) async fn next_digest_to_send(&self, peer: u64) -> Option<ChainLink> {
+        let known = self.peers.locked().results.get(&peer).copied().unwrap_or_default();
         let applied = self.local_digests.applied_index();
         let index = known.difference.map(|it| it.index).or(known.behind_at).unwrap_or(applied).min(applied);
         Some(ChainLink { index, digest: self.local_digests.digest(index).await?.to_vec().into() })
@@ -90,7 +89,7 @@ impl DigestComparer {
         let Some(is_same) = self.local_digests.matches_digest(index, &digest).await else {
             return ChainVerdict::Unspecified;
         };
-        let mut peers = self.peers();
+        let mut peers = self.peers.locked();
         peers.record_comparison(peer, index, is_same);
         match is_same {
             true => ChainVerdict::Same,
@@ -101,13 +100,8 @@ impl DigestComparer {
 
     /// Records the verdict of `peer` on the digest at `index`. Returns whether this node must be suspended. A suspended peer
     /// serves no clients, so its verdict is ignored and its differences are forgotten.
-    pub(in crate::consensus) fn record_verdict_and_check_outvoted(
-        &self,
-        peer: u64,
-        index: u64,
-        response: &HelloResponse,
-    ) -> bool {
-        let mut peers = self.peers();
+    pub(crate) fn record_verdict_and_check_outvoted(&self, peer: u64, index: u64, response: &HelloResponse) -> bool {
+        let mut peers = self.peers.locked();
         if response.standing.as_ref().is_some_and(|report| report.suspended) {
             peers.results.remove(&peer);
             return false;
@@ -116,23 +110,19 @@ impl DigestComparer {
     }
 
     /// Whether a peer could not compare the last digest, because it was behind.
-    pub(in crate::consensus) fn has_pending_comparison(&self) -> bool {
-        self.peers().results.values().any(|result| result.behind_at.is_some())
+    pub(crate) fn has_pending_comparison(&self) -> bool {
+        self.peers.locked().results.values().any(|result| result.behind_at.is_some())
     }
 
     /// The peers whose data differ from this node's while no majority decides between the two.
     pub fn peers_with_undecided_difference(&self) -> Vec<u64> {
-        self.peers().peers_with_undecided_difference()
+        self.peers.locked().peers_with_undecided_difference()
     }
 
     /// Returns how long ago the data of `peer` last matched this node's.
     pub fn time_since_digest_match(&self, peer: u64) -> Option<Duration> {
-        let (_, matched_at) = self.peers().results.get(&peer)?.last_match?;
+        let (_, matched_at) = self.peers.locked().results.get(&peer)?.last_match?;
         Some(matched_at.elapsed())
-    }
-
-    fn peers(&self) -> MutexGuard<'_, PeerComparisons> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -167,8 +157,7 @@ impl PeerComparisons {
     fn has_majority_support(&self, index: u64) -> bool {
         let is_support = |(last_match, at): (u64, Instant)| last_match >= index && at.elapsed() <= AGREEMENT_TTL;
         let agrees = |voter: &&u64| {
-            **voter == self.node
-                || self.results.get(voter).is_some_and(|result| result.last_match.is_some_and(is_support))
+            **voter == self.node || self.results.get(voter).and_then(|result| result.last_match).is_some_and(is_support)
         };
         2 * self.voters.iter().filter(agrees).count() > self.voters.len()
     }

@@ -19,16 +19,12 @@ use tonic::metadata::MetadataValue;
 const INCARNATION_METADATA_KEY: &str = "plantao-incarnation";
 
 /// The newest incarnation that this node has heard of. Cheap to clone.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct NewestIncarnation {
     sender: Arc<watch::Sender<u32>>,
 }
 
 impl NewestIncarnation {
-    pub fn new() -> Self {
-        Self { sender: Arc::new(watch::Sender::new(0)) }
-    }
-
     /// Records a peer's incarnation. The peer's certificate and header must show that it belongs to this cluster.
     pub fn record_incarnation(&self, incarnation: u32) {
         self.sender.send_if_modified(|known| {
@@ -51,18 +47,12 @@ impl NewestIncarnation {
     }
 }
 
-impl Default for NewestIncarnation {
-    fn default() -> Self {
-        Self::new()
-    }
-}
-
 /// Adds the refusing node's incarnation to a refusal.
 pub fn attach_incarnation(refusal: &mut Status, incarnation: u32) {
     refusal.metadata_mut().insert(INCARNATION_METADATA_KEY, MetadataValue::from(incarnation));
 }
 
-pub(in crate::consensus) fn incarnation_in_refusal(refusal: &Status) -> Option<u32> {
+pub(crate) fn incarnation_in_refusal(refusal: &Status) -> Option<u32> {
     refusal.metadata().get(INCARNATION_METADATA_KEY)?.to_str().ok()?.parse().ok()
 }
 
@@ -73,7 +63,7 @@ mod tests {
 
     #[test]
     fn refusal_carries_its_incarnation_and_the_newest_is_kept() {
-        let heard = NewestIncarnation::new();
+        let heard = NewestIncarnation::default();
         let mut refusal = Status::failed_precondition("older");
         heard.record_from_refusal(&refusal);
         assert_eq!(*heard.watch().borrow(), 0);

@@ -1,9 +1,10 @@
 //! Reads this node's audit digests from its rows, for the comparison in `digest_comparison`.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use crate::locked::Locked as _;
 use crate::machine::StateMachine;
 use plantao_node_base::work::blocking;
 use plantao_node_store::storage::state::StateStore;
@@ -27,12 +28,8 @@ pub(super) struct LocalDigests {
 
 impl LocalDigests {
     pub(crate) fn new(machine: &'static dyn StateMachine, rows: &Arc<dyn StateStore>) -> Self {
-        Self {
-            machine,
-            rows: Arc::downgrade(rows),
-            read_permit: Arc::new(Semaphore::new(1)),
-            digests: Mutex::default(),
-        }
+        let read_permit = Arc::new(Semaphore::new(1));
+        Self { machine, rows: Arc::downgrade(rows), read_permit, digests: Mutex::default() }
     }
 
     /// The last applied index, which is also the last index with a digest.
@@ -47,7 +44,6 @@ impl LocalDigests {
 
     /// The digest at an applied index. `None` while the rows are not verified, or if the read times out.
     pub(super) async fn digest(&self, index: u64) -> Option<[u8; 32]> {
-        let digests = || self.digests.lock().unwrap_or_else(PoisonError::into_inner);
         let read = async {
             let permit = Arc::clone(&self.read_permit).acquire_owned().await.ok()?;
             let rows = self.rows.upgrade().filter(|rows| rows.verification().is_verified())?;
@@ -58,12 +54,12 @@ impl LocalDigests {
             };
             blocking(read_with_permit).await.ok()?
         };
-        let cached = digests().get(&index).copied();
+        let cached = self.digests.locked().get(&index).copied();
         if cached.is_some() {
             return cached;
         }
         let digest = timeout(READ_TIME_MAX, read).await.ok()??;
-        let mut digests = digests();
+        let mut digests = self.digests.locked();
         if digests.len() == DIGESTS_KEPT {
             digests.pop_first();
         }

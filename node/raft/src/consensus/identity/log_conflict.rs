@@ -8,7 +8,7 @@ use plantao_node_store::storage::wal::EntryId;
 
 /// Whether one of these entries of another node conflicts with an entry that is committed here, up to `committed`.
 /// Purged entries cannot be compared, except the last one.
-pub(in crate::consensus) async fn conflicts_with_committed(
+pub(crate) async fn conflicts_with_committed(
     log: &RaftLog,
     committed: Option<EntryId>,
     ids: impl Iterator<Item = EntryId>,
@@ -43,7 +43,7 @@ fn reaches_commit_index(log: &RaftLog, committed: EntryId) -> bool {
 }
 
 /// Returns the id of the entry at `index`, if the log still has it and reaches `committed`.
-pub(in crate::consensus) async fn entry_id_at_index(log: &RaftLog, committed: EntryId, index: u64) -> Option<EntryId> {
+pub(crate) async fn entry_id_at_index(log: &RaftLog, committed: EntryId, index: u64) -> Option<EntryId> {
     if !reaches_commit_index(log, committed) {
         return None;
     }

@@ -24,7 +24,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -33,6 +33,7 @@ use tokio::time::{Instant, sleep};
 
 use super::peer_progress::{NodeStart, PeerProgress};
 use crate::consensus::convert::LocalIdentity;
+use crate::locked::Locked as _;
 use plantao_node_store::storage::fs::FsError;
 use plantao_node_store::storage::metadata::starts::LostData;
 use plantao_node_store::storage::two_slot_file::TwoSlotFile;
@@ -69,7 +70,7 @@ pub enum Objection {
 
 impl Objection {
     /// Whether the server lacks entries or a vote. Otherwise it may still be the real node, and a clone was merely heard first.
-    pub(in crate::consensus) fn proves_rollback(&self) -> bool {
+    pub(crate) fn proves_rollback(&self) -> bool {
         matches!(self, Self::RolledBack(lost_data) if lost_data.proves_data_loss())
     }
 }
@@ -94,7 +95,7 @@ pub struct RefusedServer {
 
 /// The last start, committed entry and vote that one peer has reported.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(in crate::consensus) struct PeerHistory {
+pub(crate) struct PeerHistory {
     starts: u64,
     start_id: u32,
     held: Option<EntryId>,
@@ -206,13 +207,12 @@ impl PeerState {
             let address = if self.address.is_empty() { "?" } else { &self.address };
             return Err(Objection::Twice { address: address.to_owned() });
         }
+        let lost_since_request = baseline.and_then(|baseline| baseline.lost_data_in(report));
         let lost_data = match start {
-            StartRelation::Same => baseline.and_then(|baseline| baseline.lost_data_in(report)),
+            StartRelation::Same => lost_since_request,
             StartRelation::Later => self.history.lost_data_in(report),
             // A delayed request may show less than the server has, so only a response proves missing entries or votes.
-            StartRelation::Unrelated => {
-                Some(baseline.and_then(|baseline| baseline.lost_data_in(report)).unwrap_or(LostData::Start))
-            }
+            StartRelation::Unrelated => Some(lost_since_request.unwrap_or(LostData::Start)),
         };
         let Some(lost_data) = lost_data else { return Ok(()) };
         if start == StartRelation::Same {
@@ -333,14 +333,13 @@ impl PeerMemory {
     }
 
     /// This node's id.
-    pub(in crate::consensus) fn node(&self) -> u64 {
+    pub(crate) fn node(&self) -> u64 {
         self.identity.node
     }
 
     /// Returns the history of `node`. Take it before a request, and pass it to [`Self::check_and_remember`] with the response.
-    pub(in crate::consensus) fn peer_history(&self, node: u64) -> PeerHistory {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        peers.get(&node).map(|peer_state| peer_state.history).unwrap_or_default()
+    pub(crate) fn peer_history(&self, node: u64) -> PeerHistory {
+        self.peers.locked().get(&node).map(|peer_state| peer_state.history).unwrap_or_default()
     }
 
     /// Checks the progress that node `from` reports, and remembers it unless there is an objection. For a response, `baseline` is
@@ -348,7 +347,7 @@ impl PeerMemory {
     ///
     /// # Errors
     /// The objection to the sender. The caller must then ignore the sender's message.
-    pub(in crate::consensus) fn check_and_remember(
+    pub(crate) fn check_and_remember(
         &self,
         from: u64,
         report: &PeerProgress,
@@ -356,18 +355,16 @@ impl PeerMemory {
         connection: Option<&CallerConnection>,
         now: Instant,
     ) -> Result<(), Objection> {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut peers = self.peers.locked();
         let is_new = !peers.contains_key(&from);
-        if is_new {
-            if report.suspended {
-                return Ok(());
-            }
-            if peers.len() >= PEERS_MAX {
-                let oldest = peers.iter().min_by_key(|(_, peer_state)| peer_state.heard_at).map(|(node, _)| *node);
-                if let Some(oldest) = oldest {
-                    peers.remove(&oldest);
-                }
-            }
+        if is_new && report.suspended {
+            return Ok(());
+        }
+        if is_new
+            && peers.len() >= PEERS_MAX
+            && let Some((&oldest, _)) = peers.iter().min_by_key(|(_, peer)| peer.heard_at)
+        {
+            peers.remove(&oldest);
         }
         let peer_state = peers.entry(from).or_insert_with(|| {
             let mut peer_state = PeerState::default();
@@ -390,27 +387,18 @@ impl PeerMemory {
     }
 
     /// Returns the accepted start of each connected peer.
-    pub(in crate::consensus) fn connected_starts(&self, now: Instant) -> Vec<NodeStart> {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        let connected_starts = peers.iter().filter(|(_, peer_state)| peer_state.is_connected(now));
-        let start = |(node, PeerState { history, .. }): (&u64, &PeerState)| NodeStart {
-            node: *node,
-            starts: history.starts,
-            start_id: history.start_id,
-        };
-        connected_starts.map(start).collect()
+    pub(crate) fn connected_starts(&self, now: Instant) -> Vec<NodeStart> {
+        let peers = self.peers.locked();
+        let connected =
+            peers.iter().filter(|(_, peer)| peer.is_connected(now)).map(|(node, peer)| (*node, peer.history));
+        connected.map(|(node, PeerHistory { starts, start_id, .. })| NodeStart { node, starts, start_id }).collect()
     }
 
     /// Adopts the starts that the leader accepts, in place of any others. The leader was asked at `baseline`.
-    pub(in crate::consensus) fn adopt_leaders_accepted_start(
-        &self,
-        accepted_starts: &[NodeStart],
-        baseline: Instant,
-        now: Instant,
-    ) {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn adopt_leaders_accepted_start(&self, starts: &[NodeStart], baseline: Instant, now: Instant) {
+        let mut peers = self.peers.locked();
         let mut changed = false;
-        for start in accepted_starts.iter().filter(|start| start.node != self.identity.node) {
+        for start in starts.iter().filter(|start| start.node != self.identity.node) {
             if peers.len() < PEERS_MAX || peers.contains_key(&start.node) {
                 changed |= peers.entry(start.node).or_default().adopt_leaders_accepted_start(*start, baseline, now);
             }
@@ -422,12 +410,10 @@ impl PeerMemory {
 
     /// Replaces the history of node `from` with this start, which a majority accepts and which has all of this node's committed
     /// entries. Does nothing if the previous start is still connected and a majority accepts that start too.
-    pub(in crate::consensus) fn replace_peer_history(&self, from: u64, report: &PeerProgress, now: Instant) {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(peer_state) = peers
-            .get_mut(&from)
-            .filter(|peer_state| !peer_state.is_connected(now) || !peer_state.is_backed_by_majority(now))
-        {
+    pub(crate) fn replace_peer_history(&self, from: u64, report: &PeerProgress, now: Instant) {
+        let mut peers = self.peers.locked();
+        let is_replaceable = |peer: &&mut PeerState| !peer.is_connected(now) || !peer.is_backed_by_majority(now);
+        if let Some(peer_state) = peers.get_mut(&from).filter(is_replaceable) {
             *peer_state = PeerState::default();
             peer_state.record_report(report, None, now);
             self.save_requests.send_modify(|count| *count += 1);
@@ -435,16 +421,15 @@ impl PeerMemory {
     }
 
     /// Records that node `from` denies an entry that it had acknowledged to this leader.
-    pub(in crate::consensus) fn record_lost_entry(&self, from: u64, lost_data: LostData) {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(peer_state) = peers.get_mut(&from) {
+    pub(crate) fn record_lost_entry(&self, from: u64, lost_data: LostData) {
+        if let Some(peer_state) = self.peers.locked().get_mut(&from) {
             peer_state.reverted = Some((peer_state.history.start_id, lost_data));
         }
     }
 
     /// Returns the id of a recently refused start of `node`, and the objection to that start.
     pub fn recent_objection(&self, node: u64, now: Instant) -> Option<(u32, Objection)> {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let peers = self.peers.locked();
         let refused = peers.get(&node)?.refused.as_ref()?;
         let is_fresh = now.saturating_duration_since(refused.last) <= REFUSED_TTL;
         is_fresh.then(|| (refused.start_id, refused.objection.clone()))
@@ -452,16 +437,12 @@ impl PeerMemory {
 
     /// Returns the running servers that this node refuses.
     pub fn refused_servers(&self, now: Instant) -> Vec<RefusedServer> {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        let running = peers.iter().filter_map(|(node, peer_state)| {
-            let refused = peer_state.refused.as_ref()?;
-            let is_fresh = now.saturating_duration_since(refused.last) <= REFUSED_TTL;
-            let is_lasting = refused.last.saturating_duration_since(refused.since) >= REFUSED_MIN;
-            (is_fresh && is_lasting).then(|| RefusedServer {
-                node: *node,
-                address: refused.address.clone(),
-                objection: refused.objection.clone(),
-            })
+        let peers = self.peers.locked();
+        let running = peers.iter().filter_map(|(&node, peer_state)| {
+            let RefusedStart { since, last, address, objection, .. } = peer_state.refused.as_ref()?;
+            let is_running =
+                is_recent(Some(*last), REFUSED_TTL, now) && last.saturating_duration_since(*since) >= REFUSED_MIN;
+            is_running.then(|| RefusedServer { node, address: address.clone(), objection: objection.clone() })
         });
         running.collect()
     }
@@ -476,7 +457,7 @@ impl PeerMemory {
             tracing::warn!("what this node remembers of the others is damaged: it begins anew");
         }
         let record = file.content().filter(|record| record.belongs_to(self.identity));
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut peers = self.peers.locked();
         for peer in record.into_iter().flat_map(|record| &record.peers).take(PEERS_MAX) {
             let peer_state = PeerState { history: peer.history(), save_state: SaveState::Done, ..PeerState::default() };
             peers.insert(peer.node, peer_state);
@@ -500,16 +481,13 @@ impl PeerMemory {
     }
 
     /// Brings the file up to date. Cancel safe.
-    pub(in crate::consensus) async fn save(&self, file: &PeersFile) {
+    pub(crate) async fn save(&self, file: &PeersFile) {
         self.write_peers_file(Arc::clone(&file.writer).lock_owned().await).await;
     }
 
     /// Brings the file up to date, unless a write of the start of `node` has already succeeded or failed.
-    pub(in crate::consensus) async fn save_peer_start(&self, node: u64, file: &PeersFile) {
-        let is_due = || {
-            let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-            peers.get(&node).is_some_and(|peer_state| peer_state.save_state == SaveState::Due)
-        };
+    pub(crate) async fn save_peer_start(&self, node: u64, file: &PeersFile) {
+        let is_due = || self.peers.locked().get(&node).is_some_and(|peer| peer.save_state == SaveState::Due);
         if is_due() {
             let open = Arc::clone(&file.writer).lock_owned().await;
             if is_due() {
@@ -519,12 +497,9 @@ impl PeerMemory {
     }
 
     /// Returns the id of the accepted start of `node`, if that start is saved in the file.
-    pub(in crate::consensus) fn saved_start_id(&self, node: u64) -> Option<u32> {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        peers
-            .get(&node)
-            .filter(|peer_state| peer_state.save_state == SaveState::Done)
-            .map(|peer_state| peer_state.history.start_id)
+    pub(crate) fn saved_start_id(&self, node: u64) -> Option<u32> {
+        let peers = self.peers.locked();
+        peers.get(&node).filter(|peer| peer.save_state == SaveState::Done).map(|peer| peer.history.start_id)
     }
 
     /// Writes the file. The blocking task owns the lock, so a hanging disk blocks only one thread, however many callers give up.
@@ -547,27 +522,21 @@ impl PeerMemory {
     }
 
     fn set_save_state(&self, record: &PeersRecord, save_state: SaveState) {
-        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut peers = self.peers.locked();
         for peer in &record.peers {
-            let peer_state =
-                peers.get_mut(&peer.node).filter(|peer_state| peer_state.history.start_id == peer.start_id);
-            if let Some(peer_state) = peer_state.filter(|peer_state| peer_state.save_state != SaveState::Done) {
+            if let Some(peer_state) = peers.get_mut(&peer.node)
+                && peer_state.history.start_id == peer.start_id
+                && peer_state.save_state != SaveState::Done
+            {
                 peer_state.save_state = save_state;
             }
         }
     }
 
     fn to_record(&self) -> PeersRecord {
-        let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        PeersRecord {
-            cluster: self.identity.cluster.to_string(),
-            node: self.identity.node,
-            incarnation: self.identity.incarnation,
-            peers: peers
-                .iter()
-                .map(|(node, peer_state)| StoredPeer::from_history(*node, &peer_state.history))
-                .collect(),
-        }
+        let LocalIdentity { cluster, incarnation, node } = self.identity;
+        let peers = self.peers.locked().iter().map(|(id, peer)| StoredPeer::from_history(*id, &peer.history)).collect();
+        PeersRecord { cluster: cluster.to_string(), node, incarnation, peers }
     }
 }
 
@@ -596,10 +565,8 @@ pub struct PeersRecord {
 }
 
 impl PeersRecord {
-    fn belongs_to(&self, identity: LocalIdentity) -> bool {
-        self.cluster == identity.cluster.to_string()
-            && self.node == identity.node
-            && self.incarnation == identity.incarnation
+    fn belongs_to(&self, LocalIdentity { cluster, incarnation, node }: LocalIdentity) -> bool {
+        self.cluster == cluster.to_string() && self.node == node && self.incarnation == incarnation
     }
 }
 
@@ -623,12 +590,9 @@ impl StoredPeer {
     }
 
     fn history(&self) -> PeerHistory {
-        PeerHistory {
-            starts: self.starts,
-            start_id: self.start_id,
-            held: self.held.map(|(term, node, index)| EntryId { term, node, index }),
-            vote: self.vote.map(|(term, node, committed)| StoredVote { term, node, committed }),
-        }
+        let held = self.held.map(|(term, node, index)| EntryId { term, node, index });
+        let vote = self.vote.map(|(term, node, committed)| StoredVote { term, node, committed });
+        PeerHistory { starts: self.starts, start_id: self.start_id, held, vote }
     }
 }
 

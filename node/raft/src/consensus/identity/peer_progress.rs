@@ -1,57 +1,58 @@
 //! The progress that a node reports in its calls and responses. `peer_memory` checks these reports.
 
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, OnceLock};
 
 use crate::consensus::adapter::log_store::{entry_id, to_stored_vote};
 use crate::consensus::adapter::state_machine::StateMachineAdapter;
 use crate::consensus::adapter::types::Raft;
+use crate::locked::Locked as _;
 use plantao_node_store::storage::log::RaftLog;
 use plantao_node_store::storage::wal::{EntryId, StoredVote, WalState};
 
 /// The progress that a node reports. All of it is on the node's disk, so a power cut takes none of it back.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(in crate::consensus) struct PeerProgress {
+pub(crate) struct PeerProgress {
     /// How many times a node was started on this data directory.
-    pub(in crate::consensus) starts: u64,
+    pub(crate) starts: u64,
     /// A random number for each start, the newest first.
-    pub(in crate::consensus) start_ids: Vec<u32>,
-    pub(in crate::consensus) progress: DiskProgress,
+    pub(crate) start_ids: Vec<u32>,
+    pub(crate) progress: DiskProgress,
     /// The node is suspended.
-    pub(in crate::consensus) suspended: bool,
+    pub(crate) suspended: bool,
     /// The suspension ends as soon as the leader accepts this start.
-    pub(in crate::consensus) disputed: bool,
+    pub(crate) disputed: bool,
     /// The node hears a leader, so it is on the side of a majority. Only a Hello sets this field.
-    pub(in crate::consensus) hears_leader: bool,
+    pub(crate) hears_leader: bool,
     /// The node's advertised address. Only a Hello sets this field.
-    pub(in crate::consensus) peer_address: String,
+    pub(crate) peer_address: String,
 }
 
 impl PeerProgress {
     /// The random id of the current start.
-    pub(in crate::consensus) fn start_id(&self) -> u32 {
+    pub(crate) fn start_id(&self) -> u32 {
         self.start_ids.first().copied().unwrap_or(0)
     }
 }
 
 /// Identifies one start of one node. It distinguishes two servers that run under the same node id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(in crate::consensus) struct NodeStart {
-    pub(in crate::consensus) node: u64,
+pub(crate) struct NodeStart {
+    pub(crate) node: u64,
     /// The data directory's start count at this start.
-    pub(in crate::consensus) starts: u64,
+    pub(crate) starts: u64,
     /// The random id of this start.
-    pub(in crate::consensus) start_id: u32,
+    pub(crate) start_id: u32,
 }
 
 /// The last entry, last committed entry and vote on a node's disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(in crate::consensus) struct DiskProgress {
+pub(crate) struct DiskProgress {
     /// The last entry of the log; never before `committed_entry`.
-    pub(in crate::consensus) last: Option<EntryId>,
+    pub(crate) last: Option<EntryId>,
     /// The last entry that is known to be committed: it is never truncated.
-    pub(in crate::consensus) committed_entry: Option<EntryId>,
+    pub(crate) committed_entry: Option<EntryId>,
     /// The node's vote. Its `committed` flag is always reported as false, because openraft may set the flag before it is on disk.
-    pub(in crate::consensus) vote: Option<StoredVote>,
+    pub(crate) vote: Option<StoredVote>,
 }
 
 /// Returns openraft's progress since the start: the last synced entry, the saved vote, and the last entry that is committed here.
@@ -59,15 +60,15 @@ type ProgressReader = Box<dyn Fn() -> (Option<EntryId>, Option<StoredVote>, Opti
 
 impl DiskProgress {
     /// Reads the progress at a start. The rows may be ahead of the log, if the process ended right after a snapshot install.
-    pub(in crate::consensus) fn at_start(log: &RaftLog, applied: Option<EntryId>) -> Self {
+    pub(crate) fn at_start(log: &RaftLog, applied: Option<EntryId>) -> Self {
         let WalState { vote, last, committed, .. } = log.state();
         Self { last: last.max(applied), committed_entry: committed.max(applied), vote }
     }
 }
 
 /// Reads this node's current [`DiskProgress`].
-pub(in crate::consensus) struct LocalProgress {
-    log: RaftLog,
+pub(crate) struct LocalProgress {
+    pub(super) log: RaftLog,
     /// The progress that was on disk at the start.
     at_start: DiskProgress,
     raft: OnceLock<ProgressReader>,
@@ -77,56 +78,39 @@ pub(in crate::consensus) struct LocalProgress {
 }
 
 impl LocalProgress {
-    pub(in crate::consensus) fn new(log: RaftLog, at_start: DiskProgress) -> Self {
-        Self {
-            log,
-            at_start,
-            raft: OnceLock::new(),
-            committed_entry: Mutex::new(at_start.committed_entry),
-            withheld: Mutex::default(),
-        }
+    pub(crate) fn new(log: RaftLog, at_start: DiskProgress) -> Self {
+        let committed_entry = Mutex::new(at_start.committed_entry);
+        Self { log, at_start, raft: OnceLock::new(), committed_entry, withheld: Mutex::default() }
     }
 
     /// Makes `raft` the source of this node's progress.
-    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>) {
+    pub(crate) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>) {
         let log = raft.watch_log_progress();
         let vote = raft.watch_vote_progress();
         let committed = raft.watch_commit_progress();
         let read_progress = move || {
-            let synced = log.get().and_then(|flushed| flushed.last_log_id);
-            (
-                synced.as_ref().map(entry_id),
-                vote.get().as_ref().map(to_stored_vote),
-                committed.get().as_ref().map(entry_id),
-            )
+            let synced = log.get().and_then(|flushed| flushed.last_log_id).as_ref().map(entry_id);
+            (synced, vote.get().as_ref().map(to_stored_vote), committed.get().as_ref().map(entry_id))
         };
         let _ = self.raft.set(Box::new(read_progress));
     }
 
-    pub(in crate::consensus) fn log(&self) -> &RaftLog {
-        &self.log
-    }
-
-    pub(in crate::consensus) fn record_withheld_commit(&self, committed: EntryId) {
+    pub(crate) fn record_withheld_commit(&self, committed: EntryId) {
         self.log.save_committed(Some(committed));
-        let mut withheld = self.withheld.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut withheld = self.withheld.locked();
         *withheld = Some(committed).max(*withheld);
     }
 
-    fn withheld_commit(&self) -> Option<EntryId> {
-        *self.withheld.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The last entry that is committed here, on disk or not.
-    pub(in crate::consensus) fn last_committed(&self) -> Option<EntryId> {
+    pub(crate) fn last_committed(&self) -> Option<EntryId> {
         let (_, _, committed) = self.raft.get().map_or((None, None, None), |read_progress| read_progress());
-        committed.max(self.withheld_commit()).max(self.at_start.committed_entry)
+        committed.max(*self.withheld.locked()).max(self.at_start.committed_entry)
     }
 
-    pub(in crate::consensus) fn current_progress(&self) -> DiskProgress {
+    pub(crate) fn current_progress(&self) -> DiskProgress {
         let (synced, vote, committed) = self.raft.get().map_or((None, None, None), |read_progress| read_progress());
-        let committed = committed.max(self.withheld_commit());
-        let mut committed_entry = self.committed_entry.lock().unwrap_or_else(PoisonError::into_inner);
+        let committed = committed.max(*self.withheld.locked());
+        let mut committed_entry = self.committed_entry.locked();
         // A leader commits what a majority has on disk, and that majority may not include itself. A node that has an
         // entry on disk also has every committed entry of an earlier leader or index.
         if committed <= synced.or(self.at_start.last) {

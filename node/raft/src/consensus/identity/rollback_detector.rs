@@ -10,10 +10,12 @@
 //! decides: its Hello says which start of each node it accepts.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use plantao_proto::peer::v1 as wire;
+use crate::locked::Locked as _;
+use plantao_node_base::work::blocking;
+use plantao_proto::peer::v1::{self as wire, Standing};
 use tokio::time::{Instant, timeout};
 
 use super::convert;
@@ -83,7 +85,7 @@ const CONFIRM_TIME_MAX: Duration = Duration::from_millis(500);
 
 /// What this node knew of a peer before it sent a request. The response must show at least this much progress.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::consensus) struct RequestBaseline {
+pub(crate) struct RequestBaseline {
     node: u64,
     peer_history: PeerHistory,
     /// The last entry that the peer had acknowledged to this leader.
@@ -91,13 +93,13 @@ pub(in crate::consensus) struct RequestBaseline {
 }
 
 /// One Hello to one peer: what this node sends, and the baseline for the response.
-pub(in crate::consensus) struct HelloExchange {
+pub(crate) struct HelloExchange {
     baseline: RequestBaseline,
     sent_at: Instant,
     own_committed: Option<EntryId>,
-    pub(in crate::consensus) position_report: Option<wire::Standing>,
-    pub(in crate::consensus) objection: Option<wire::Objection>,
-    pub(in crate::consensus) audit_digest: Option<wire::ChainLink>,
+    pub(crate) position_report: Option<Standing>,
+    pub(crate) objection: Option<wire::Objection>,
+    pub(crate) audit_digest: Option<wire::ChainLink>,
 }
 
 /// This node is suspended, so it neither sends nor answers Raft calls.
@@ -146,10 +148,8 @@ impl RollbackDetector {
     /// Resumes after Raft restarts inside the same process. Peers do not see a new start.
     pub fn resume(start_state: ResumableState, log: &RaftLog, applied: Option<state::EntryId>) -> Self {
         let ResumableState { starts, address, peers, file, suspensions } = start_state;
-        let progress = LocalProgress::new(
-            log.clone(),
-            DiskProgress::at_start(log, applied.map(|id| EntryId { term: id.term, node: id.node, index: id.index })),
-        );
+        let applied = applied.map(|id| EntryId { term: id.term, node: id.node, index: id.index });
+        let progress = LocalProgress::new(log.clone(), DiskProgress::at_start(log, applied));
         let shared = Arc::new(DetectorState {
             starts,
             address,
@@ -202,7 +202,7 @@ impl RollbackDetector {
     }
 
     /// Saves the peers' progress to disk now.
-    pub(in crate::consensus) async fn save_peer_histories(&self) {
+    pub(crate) async fn save_peer_histories(&self) {
         if let Some(file) = &self.file {
             self.peers.save(file).await;
         }
@@ -210,7 +210,7 @@ impl RollbackDetector {
 
     /// Waits until the accepted start of `node` is on disk, or the write has failed. No message of that start may take effect
     /// earlier. Only the first messages of a start have to wait.
-    pub(in crate::consensus) async fn save_peer_start(&self, node: u64) {
+    pub(crate) async fn save_peer_start(&self, node: u64) {
         if let Some(file) = &self.file {
             self.peers.save_peer_start(node, file).await;
         }
@@ -224,7 +224,7 @@ impl RollbackDetector {
     }
 
     /// Makes `raft` the source of this node's progress.
-    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>) {
+    pub(crate) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>) {
         self.progress.observe_raft(raft);
     }
 
@@ -246,18 +246,18 @@ impl RollbackDetector {
 
     /// # Errors
     /// This node is suspended.
-    pub(in crate::consensus) fn check_not_suspended(&self) -> Result<(), NodeSuspended> {
+    pub(crate) fn check_not_suspended(&self) -> Result<(), NodeSuspended> {
         if self.suspension().is_some() { Err(NodeSuspended) } else { Ok(()) }
     }
 
     /// Returns the progress report that this node attaches to every Raft request and response.
-    pub(in crate::consensus) fn position_report(&self) -> Option<wire::Standing> {
+    pub(crate) fn position_report(&self) -> Option<Standing> {
         let (hears_leader, address) = (false, "");
         self.encode_progress(hears_leader, address)
     }
 
     /// Returns the progress report for a Hello, which adds this node's address and whether it hears a leader.
-    pub(crate) fn hello_progress_report(&self, hears_leader: bool) -> Option<wire::Standing> {
+    pub(crate) fn hello_progress_report(&self, hears_leader: bool) -> Option<Standing> {
         self.encode_progress(hears_leader, &self.address)
     }
 
@@ -274,85 +274,61 @@ impl RollbackDetector {
         Some((*starts, *ids.first()?))
     }
 
-    fn encode_progress(&self, hears_leader: bool, address: &str) -> Option<wire::Standing> {
+    fn encode_progress(&self, hears_leader: bool, address: &str) -> Option<Standing> {
         let (starts, start_ids) = self.starts.clone()?;
         let suspended = self.suspension().is_some();
         let disputed = self.suspensions.is_suspended_pending_leader(Instant::now());
         let progress = self.progress.current_progress();
         let peer_address = address.to_owned();
-        Some(convert::wire_peer_progress(PeerProgress {
-            starts,
-            start_ids,
-            progress,
-            suspended,
-            disputed,
-            hears_leader,
-            peer_address,
-        }))
+        let report = PeerProgress { starts, start_ids, progress, suspended, disputed, hears_leader, peer_address };
+        Some(convert::wire_peer_progress(report))
     }
 
     /// Checks the progress report in a request from node `from`. A request without a report always passes.
     ///
     /// # Errors
     /// The caller is a rolled-back node or a clone.
-    pub(in crate::consensus) fn check_request_report(
-        &self,
-        from: u64,
-        report: Option<wire::Standing>,
-    ) -> Result<(), Objection> {
+    pub(crate) fn check_request_report(&self, from: u64, report: Option<Standing>) -> Result<(), Objection> {
         let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
         self.peers.check_and_remember(from, &report, None, None, Instant::now())
     }
 
     /// Captures what this node knows of `node`, before it sends a request under `vote`.
-    pub(in crate::consensus) fn peer_state_before_request(
-        &self,
-        node: u64,
-        vote: Option<StoredVote>,
-    ) -> RequestBaseline {
-        RequestBaseline {
-            node,
-            peer_history: self.peers.peer_history(node),
-            acknowledged: self.last_acknowledged(node, vote),
-        }
+    pub(crate) fn peer_state_before_request(&self, node: u64, vote: Option<StoredVote>) -> RequestBaseline {
+        let peer_history = self.peers.peer_history(node);
+        RequestBaseline { node, peer_history, acknowledged: self.last_acknowledged(node, vote) }
     }
 
     /// Checks the progress report in a response against the baseline from before the request.
     ///
     /// # Errors
     /// The responder is a rolled-back node or a clone.
-    pub(in crate::consensus) fn check_response_report(
+    pub(crate) fn check_response_report(
         &self,
         baseline: &RequestBaseline,
-        report: Option<wire::Standing>,
+        report: Option<Standing>,
     ) -> Result<(), Objection> {
         let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
         self.peers.check_and_remember(baseline.node, &report, Some(&baseline.peer_history), None, Instant::now())
     }
 
     /// Prepares a Hello to `node`. `hears_leader` says whether this node hears a leader.
-    pub(in crate::consensus) fn prepare_hello(&self, node: u64, hears_leader: bool) -> HelloExchange {
+    pub(crate) fn prepare_hello(&self, node: u64, hears_leader: bool) -> HelloExchange {
         let position_report = self.hello_progress_report(hears_leader);
-        let own_committed =
-            position_report.as_ref().and_then(|position_report| position_report.held).map(parse_stored_entry_id);
+        let own_committed = position_report.as_ref().and_then(|report| report.held).map(parse_stored_entry_id);
         let objection = self.peers.recent_objection(node, Instant::now()).filter(|_| {
-            let is_diverged = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
+            let is_diverged = self.forked_peers.locked().contains(&node);
             self.check_not_suspended().is_ok() && (hears_leader || !is_diverged)
         });
         let objection = objection.map(|(start_id, objection)| convert::wire_identity_refusal(start_id, objection));
-        HelloExchange {
-            baseline: self.peer_state_before_request(node, None),
-            sent_at: Instant::now(),
-            own_committed,
-            position_report,
-            objection,
-            audit_digest: None,
-        }
+        let baseline = self.peer_state_before_request(node, None);
+        let sent_at = Instant::now();
+        HelloExchange { baseline, sent_at, own_committed, position_report, objection, audit_digest: None }
     }
 
     /// As [`Self::prepare_hello`], and adds an audit digest to compare. A permanently suspended node sends none, since no verdict could
     /// change its state.
-    pub(in crate::consensus) async fn prepare_hello_with_digest(
+    pub(crate) async fn prepare_hello_with_digest(
         &self,
         digest_comparer: &DigestComparer,
         node: u64,
@@ -364,15 +340,14 @@ impl RollbackDetector {
     }
 
     /// Suspends this node if the answer says that a majority has another chain.
-    pub(in crate::consensus) async fn suspend_if_digest_outvoted(
+    pub(crate) async fn suspend_if_digest_outvoted(
         &self,
         digest_comparer: &DigestComparer,
         exchange: &HelloExchange,
         answer: &wire::HelloResponse,
     ) {
-        if exchange.audit_digest.as_ref().is_some_and(|link| {
-            digest_comparer.record_verdict_and_check_outvoted(exchange.baseline.node, link.index, answer)
-        }) {
+        let Some(link) = &exchange.audit_digest else { return };
+        if digest_comparer.record_verdict_and_check_outvoted(exchange.baseline.node, link.index, answer) {
             self.suspend_as_outvoted().await;
         }
     }
@@ -381,7 +356,7 @@ impl RollbackDetector {
     pub(crate) async fn on_hello(
         &self,
         from: u64,
-        report: Option<wire::Standing>,
+        report: Option<Standing>,
         peer_objection: Option<wire::Objection>,
         connection: &CallerConnection,
         hears_leader: bool,
@@ -403,7 +378,7 @@ impl RollbackDetector {
     }
 
     /// Decodes a peer's report in a Hello. The leader decides disputes, so it does not treat a merely disputed peer as suspended.
-    fn decode_report(&self, report: wire::Standing, hears_leader: bool) -> PeerProgress {
+    fn decode_report(&self, report: Standing, hears_leader: bool) -> PeerProgress {
         let report = convert::decode_peer_progress(report);
         let leads =
             hears_leader && self.progress.current_progress().vote.is_some_and(|vote| vote.node == self.peers.node());
@@ -412,30 +387,26 @@ impl RollbackDetector {
 
     fn record_leader_report(&self, report: &PeerProgress) {
         if report.hears_leader && !report.suspended {
-            *self.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+            *self.peer_heard_leader_at.locked() = Some(Instant::now());
         }
     }
 
     /// Whether a peer has recently reported a live leader, which means that the cluster accepts commands.
     pub fn peer_reports_leader(&self) -> bool {
-        let reported_at = *self.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner);
-        reported_at.is_some_and(|reported_at| reported_at.elapsed() <= LEADER_REPORT_TTL)
+        self.peer_heard_leader_at.locked().is_some_and(|reported_at| reported_at.elapsed() <= LEADER_REPORT_TTL)
     }
 
     /// Returns the entry that is committed here at the index of the caller's last committed entry.
-    pub(crate) async fn committed_entry_at_caller_index(
-        &self,
-        caller: Option<&wire::Standing>,
-    ) -> Option<wire::EntryId> {
+    pub(crate) async fn committed_entry_at_caller_index(&self, caller: Option<&Standing>) -> Option<wire::EntryId> {
         let caller_committed = caller?.held.as_ref()?;
         // An uncommitted entry may still be replaced, so it proves no conflict.
         let ours =
             self.progress.current_progress().committed_entry.filter(|ours| caller_committed.index <= ours.index)?;
-        entry_id_at_index(self.progress.log(), ours, caller_committed.index).await.map(wire_stored_entry_id)
+        entry_id_at_index(&self.progress.log, ours, caller_committed.index).await.map(wire_stored_entry_id)
     }
 
     /// Handles the response to a Hello, which has the peer's progress and any objection to this node.
-    pub(in crate::consensus) async fn on_hello_response(
+    pub(crate) async fn on_hello_response(
         &self,
         exchange: HelloExchange,
         answer: &mut wire::HelloResponse,
@@ -443,9 +414,8 @@ impl RollbackDetector {
     ) {
         let peer = exchange.baseline.node;
         let now = Instant::now();
-        let Some(report) = answer.standing.take().map(|report| self.decode_report(report, hears_leader)) else {
-            return;
-        };
+        let Some(report) = answer.standing.take() else { return };
+        let report = self.decode_report(report, hears_leader);
         self.record_leader_report(&report);
         let accepted_starts =
             self.starts_accepted_by_leader(peer, &report, std::mem::take(&mut answer.works_with), now);
@@ -454,10 +424,7 @@ impl RollbackDetector {
             return;
         }
         let peer_entry = answer.in_place.take().map(parse_stored_entry_id);
-        let committed_pair = exchange
-            .own_committed
-            .zip(peer_entry)
-            .filter(|(own_committed, theirs)| own_committed.index == theirs.index);
+        let committed_pair = exchange.own_committed.zip(peer_entry).filter(|(ours, theirs)| ours.index == theirs.index);
         // Check for a conflict even if this node is refused as a clone, because it may hold the only copy of some entries.
         if self.track_log_divergence(peer, &report, committed_pair).await {
             if report.hears_leader && !hears_leader {
@@ -507,7 +474,7 @@ impl RollbackDetector {
     ) -> bool {
         let is_diverged = committed_pair.is_some_and(|(ours, theirs)| ours != theirs)
             || self.conflicts_with_committed(self.last_committed(), report.progress.committed_entry.into_iter()).await;
-        let mut forked_peers = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut forked_peers = self.forked_peers.locked();
         match (is_diverged, committed_pair) {
             (true, _) => drop(forked_peers.insert(node)),
             // Only equal entries at the same index prove that a known conflict has ended.
@@ -536,54 +503,47 @@ impl RollbackDetector {
         let verdict = PeerVerdict { peer, objection, vote: report.progress.vote, hears_leader: report.hears_leader };
         let record_verdict = move || suspensions.record_peer_verdict(verdict, Instant::now());
         // Only a certain objection is written to disk, so only that case can block.
-        let result = if is_certain {
-            plantao_node_base::work::blocking(record_verdict).await.unwrap_or(Ok(()))
-        } else {
-            record_verdict()
-        };
+        let result = if is_certain { blocking(record_verdict).await.unwrap_or(Ok(())) } else { record_verdict() };
         if let Err(error) = result {
             tracing::error!(%error, "the data directory cannot be marked as rolled back; the other nodes still refuse it");
         }
     }
 
     /// Records a committed entry whose commit is withheld from openraft.
-    pub(in crate::consensus) fn record_withheld_commit(&self, committed: EntryId) {
+    pub(crate) fn record_withheld_commit(&self, committed: EntryId) {
         self.progress.record_withheld_commit(committed);
     }
 
     /// The last entry that is committed here.
-    pub(in crate::consensus) fn last_committed(&self) -> Option<EntryId> {
+    pub(crate) fn last_committed(&self) -> Option<EntryId> {
         self.progress.last_committed()
     }
 
     /// Whether one of these entries contradicts what is committed here up to `committed`.
-    pub(in crate::consensus) async fn conflicts_with_committed(
+    pub(crate) async fn conflicts_with_committed(
         &self,
         committed: Option<EntryId>,
         ids: impl Iterator<Item = EntryId>,
     ) -> bool {
-        conflicts_with_committed(self.progress.log(), committed, ids).await
+        conflicts_with_committed(&self.progress.log, committed, ids).await
     }
 
     /// Suspends this node permanently, because a majority has other entries than those committed here.
-    pub(in crate::consensus) async fn suspend_as_outvoted(&self) {
+    pub(crate) async fn suspend_as_outvoted(&self) {
         let suspensions = self.suspensions.clone();
-        let result =
-            plantao_node_base::work::blocking(move || suspensions.suspend_as_outvoted()).await.unwrap_or(Ok(()));
-        if let Err(error) = result {
+        if let Ok(Err(error)) = blocking(move || suspensions.suspend_as_outvoted()).await {
             tracing::error!(%error, "it cannot be written down that this disk is to be kept; the next start finds it out again");
         }
     }
 
     fn last_acknowledged(&self, node: u64, vote: Option<StoredVote>) -> Option<EntryId> {
-        let acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
-        acknowledged.get(&node).filter(|(under, _)| Some(*under) == vote).map(|(_, last)| *last)
+        self.acknowledged.locked().get(&node).filter(|(under, _)| Some(*under) == vote).map(|(_, last)| *last)
     }
 
     /// Records that follower `node` has acknowledged this leader's entries up to `last`.
-    pub(in crate::consensus) fn record_acknowledged_entry(&self, node: u64, vote: StoredVote, last: Option<EntryId>) {
+    pub(crate) fn record_acknowledged_entry(&self, node: u64, vote: StoredVote, last: Option<EntryId>) {
         let Some(last) = last else { return };
-        let mut acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut acknowledged = self.acknowledged.locked();
         let (known_vote, known_last) = acknowledged.entry(node).or_insert((vote, last));
         *known_last = if *known_vote == vote { (*known_last).max(last) } else { last };
         *known_vote = vote;
@@ -593,7 +553,7 @@ impl RollbackDetector {
     ///
     /// # Errors
     /// The follower has acknowledged the entry to this leader.
-    pub(in crate::consensus) fn check_acknowledged_not_denied(
+    pub(crate) fn check_acknowledged_not_denied(
         &self,
         baseline: &RequestBaseline,
         vote: StoredVote,

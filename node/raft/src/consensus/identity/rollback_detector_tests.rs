@@ -282,7 +282,7 @@ async fn leader_keeps_a_clone_heard_first_without_marking_the_original_rolled_ba
         cofre.check_request_report(2, jardins.position_report()).is_err()
             && cofre.check_request_report(2, clone.position_report()).is_ok()
     );
-    let log = jardins.shared.progress.log().clone();
+    let log = jardins.shared.progress.log.clone();
     let restarted = start(directory.path(), 2, 4, &log, jardins.shared.progress.current_progress());
     assert_eq!(restarted.suspension(), None, "it has all that was acknowledged");
 }
@@ -301,7 +301,7 @@ async fn original_is_not_marked_rolled_back_because_a_clone_was_heard_first() {
         Some(Suspension::RolledBack(lacks)),
         "it may lack something that nobody here knows of"
     );
-    let log = jardins.shared.progress.log().clone();
+    let log = jardins.shared.progress.log.clone();
     let restarted = start(directory.path(), 2, 4, &log, jardins.shared.progress.current_progress());
     assert_eq!(restarted.suspension(), None, "nothing was written down");
 

@@ -11,12 +11,13 @@
 //! A peer that has just started may have heard the clone first. So this node believes the leader rather than its followers.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::peer_memory::Objection;
+use crate::locked::Locked as _;
 use plantao_node_store::storage::fs::FsError;
 use plantao_node_store::storage::metadata::starts::{RollbackEvidence, StartsFile};
 use plantao_node_store::storage::wal::StoredVote;
@@ -41,17 +42,17 @@ pub enum Suspension {
 }
 
 /// A peer's objection to this start, if it has one, and that peer's own vote and leader contact.
-pub(in crate::consensus) struct PeerVerdict {
-    pub(in crate::consensus) peer: u64,
-    pub(in crate::consensus) objection: Option<Objection>,
-    pub(in crate::consensus) vote: Option<StoredVote>,
+pub(crate) struct PeerVerdict {
+    pub(crate) peer: u64,
+    pub(crate) objection: Option<Objection>,
+    pub(crate) vote: Option<StoredVote>,
     /// Whether the peer hears a leader.
-    pub(in crate::consensus) hears_leader: bool,
+    pub(crate) hears_leader: bool,
 }
 
 /// The suspension state of this node. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(in crate::consensus) struct SuspensionTracker {
+pub(crate) struct SuspensionTracker {
     state: Arc<Mutex<SuspensionState>>,
 }
 
@@ -94,40 +95,36 @@ fn leader_overrules_peer(leader: StoredVote, peer: u64, vote: Option<StoredVote>
 }
 
 impl SuspensionTracker {
-    pub(in crate::consensus) fn new(starts: Option<StartsFile>) -> Self {
-        let permanent = starts.as_ref().and_then(|starts| {
-            if starts.is_outvoted() {
-                Some(Suspension::Outvoted)
-            } else {
-                starts.rollback_evidence().map(Suspension::RolledBack)
-            }
-        });
-        Self {
-            state: Arc::new(Mutex::new(SuspensionState { starts, permanent, disputes: BTreeMap::new(), leader: None })),
-        }
+    pub(crate) fn new(starts: Option<StartsFile>) -> Self {
+        let permanent = match &starts {
+            Some(starts) if starts.is_outvoted() => Some(Suspension::Outvoted),
+            starts => starts.as_ref().and_then(|starts| starts.rollback_evidence()).map(Suspension::RolledBack),
+        };
+        let state = SuspensionState { starts, permanent, disputes: BTreeMap::new(), leader: None };
+        Self { state: Arc::new(Mutex::new(state)) }
     }
 
     /// Returns the suspension that is in force at `now`, if any.
-    pub(in crate::consensus) fn suspension_at(&self, now: Instant) -> Option<Suspension> {
-        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn suspension_at(&self, now: Instant) -> Option<Suspension> {
+        let state = self.state.locked();
         let dispute = || state.disputes.values().find(|dispute| dispute.is_active(now));
         state.permanent.clone().or_else(|| dispute().map(|dispute| dispute.suspension.clone()))
     }
 
     /// Whether this node is suspended only until the leader accepts its start.
-    pub(in crate::consensus) fn is_suspended_pending_leader(&self, now: Instant) -> bool {
-        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn is_suspended_pending_leader(&self, now: Instant) -> bool {
+        let state = self.state.locked();
         state.permanent.is_none() && state.disputes.values().any(|dispute| dispute.is_active(now))
     }
 
     /// Whether the suspension is permanent. Only permanent suspensions are recorded on disk.
-    pub(in crate::consensus) fn is_permanent(&self) -> bool {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).is_permanent()
+    pub(crate) fn is_permanent(&self) -> bool {
+        self.state.locked().is_permanent()
     }
 
     /// Records whether the leader with this vote accepts this start. If it does, the disputes that it overrules end.
-    pub(in crate::consensus) fn record_leader_verdict(&self, vote: StoredVote, accepts_this_start: bool, now: Instant) {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn record_leader_verdict(&self, vote: StoredVote, accepts_this_start: bool, now: Instant) {
+        let mut state = self.state.locked();
         state.leader = accepts_this_start.then_some((vote, now));
         if accepts_this_start {
             state.disputes.retain(|peer, dispute| !leader_overrules_peer(vote, *peer, dispute.vote));
@@ -138,9 +135,9 @@ impl SuspensionTracker {
     ///
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
-    pub(in crate::consensus) fn record_peer_verdict(&self, verdict: PeerVerdict, now: Instant) -> Result<(), FsError> {
+    pub(crate) fn record_peer_verdict(&self, verdict: PeerVerdict, now: Instant) -> Result<(), FsError> {
         let PeerVerdict { peer: by, objection, vote, hears_leader } = verdict;
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.locked();
         let is_certain = objection.as_ref().is_some_and(Objection::proves_rollback);
         let suspension = match objection {
             Some(Objection::Twice { address }) => Suspension::Twice { address },
@@ -153,18 +150,11 @@ impl SuspensionTracker {
                 return Ok(());
             }
         };
-        if state
-            .leader
-            .is_some_and(|(leader, verdict)| is_recent(verdict, now) && leader_overrules_peer(leader, by, vote))
-        {
+        if state.leader.is_some_and(|(leader, at)| is_recent(at, now) && leader_overrules_peer(leader, by, vote)) {
             return Ok(());
         }
-        let since = state
-            .disputes
-            .get(&by)
-            .filter(|previous| hears_leader && is_recent(previous.last, now))
-            .map(|previous| previous.since);
-        let since = since.unwrap_or(now);
+        let previous = state.disputes.get(&by).filter(|previous| hears_leader && is_recent(previous.last, now));
+        let since = previous.map_or(now, |previous| previous.since);
         if now.saturating_duration_since(since) >= CLONE_CONFIRMED_AFTER && state.permanent.is_none() {
             tracing::error!(
                 code = if matches!(suspension, Suspension::Twice { .. }) { "PLT-2322" } else { "PLT-2321" },
@@ -182,8 +172,8 @@ impl SuspensionTracker {
     ///
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
-    pub(in crate::consensus) fn suspend_as_outvoted(&self) -> Result<(), FsError> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn suspend_as_outvoted(&self) -> Result<(), FsError> {
+        let mut state = self.state.locked();
         if state.is_permanent() {
             return Ok(());
         }

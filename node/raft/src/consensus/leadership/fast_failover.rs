@@ -16,9 +16,10 @@
 //! A working leader whose port is closed still has its append calls open.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use crate::locked::Locked as _;
 use futures_util::FutureExt as _;
 use futures_util::future::{join_all, try_join};
 use openraft::async_runtime::WatchReceiver;
@@ -174,7 +175,7 @@ impl FastFailover {
     async fn start_election_if_next(&self, vote: Vote) {
         let consensus = &self.consensus;
         let leader = vote.leader_id.node_id;
-        let last_election_at = *self.last_election_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let last_election_at = *self.last_election_at.locked();
         if last_election_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN) || !consensus.as_candidate().may_lead
         {
             return;
@@ -183,11 +184,9 @@ impl FastFailover {
         let others =
             Vec::from_iter(voters.iter().copied().filter(|voter| ![self.identity.node, leader].contains(voter)));
         let Some(voters_without_leader) = self.voters_without_leader(&vote, &others).await else { return };
-        let Some(rank) =
-            election_rank(self.identity.node, &voters_without_leader, voters.len(), &consensus.leader_preference())
-        else {
-            return;
-        };
+        let preference = consensus.leader_preference();
+        let rank = election_rank(self.identity.node, &voters_without_leader, voters.len(), &preference);
+        let Some(rank) = rank else { return };
 
         let detected_at = InstantInTerm::now(vote.leader_id.term);
         // Give each higher-ranked node time to connect and win.
@@ -200,32 +199,28 @@ impl FastFailover {
             return;
         }
 
-        *self.last_election_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
-        consensus.transfers.update_end_events(|ends| ends.leader_loss_detected = Some(detected_at));
+        *self.last_election_at.locked() = Some(Instant::now());
+        consensus.transfers.end_events.locked().leader_loss_detected = Some(detected_at);
         let term = vote.leader_id.term;
         tracing::info!(node = leader, term, "a majority has lost the leader: this node stands for election");
         // openraft ignores the lease only in an election that the leader requested, so this node sends itself a transfer request
         // in the leader's name. A refusal needs no handling: the vote has changed meanwhile, or Raft has stopped.
         let request = TransferLeaderRequest::<TypeConfig>::new(vote, self.identity.node, None);
         let _ = consensus.raft.handle_transfer_leader(request).await;
-        self.warm_up_connections(&others).await;
-    }
-
-    /// Opens the connections for this node's first entry as leader, while the votes travel.
-    async fn warm_up_connections(&self, voters: &[u64]) {
+        // Open the connections for this node's first entry as leader, while the votes travel.
         let deadline = Instant::now() + CONFIRM_TIMEOUT;
-        join_all(voters.iter().map(|voter| self.answers_probe(*voter, Lane::Entries, deadline))).await;
+        join_all(others.iter().map(|voter| self.answers_probe(*voter, Lane::Entries, deadline))).await;
     }
 
     /// Records that node `from` has opened an append call.
     pub fn begin_append_call(&self, from: u64) -> AppendCallGuard {
-        *self.open_append_calls.lock().unwrap_or_else(PoisonError::into_inner).entry(from).or_default() += 1;
+        *self.open_append_calls.locked().entry(from).or_default() += 1;
         AppendCallGuard { failover: self.clone(), from }
     }
 
     fn end_append_call(&self, from: u64) {
         {
-            let mut open_append_calls = self.open_append_calls.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut open_append_calls = self.open_append_calls.locked();
             match open_append_calls.get_mut(&from) {
                 Some(open) if *open > 1 => {
                     *open -= 1;
@@ -240,7 +235,7 @@ impl FastFailover {
     }
 
     fn has_append_call(&self, from: u64) -> bool {
-        self.open_append_calls.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&from)
+        self.open_append_calls.locked().contains_key(&from)
     }
 
     /// Returns the vote and the address of `leader`, if it is another node and this node follows it.
@@ -268,10 +263,8 @@ impl FastFailover {
         }
         for pause in DIAL_PAUSES {
             sleep(pause).await;
-            let Some((_, address)) = self.followed_leader(leader).filter(|(current_vote, _)| current_vote == vote)
-            else {
-                return false;
-            };
+            let followed = self.followed_leader(leader).filter(|(current_vote, _)| current_vote == vote);
+            let Some((_, address)) = followed else { return false };
             if self.channels.refuses_connections(leader, &address, CONFIRM_TIMEOUT).await {
                 return !self.has_append_call(leader) && self.still_follows(vote);
             }
@@ -283,13 +276,10 @@ impl FastFailover {
     async fn is_leader_silent(&self, vote: &Vote) -> bool {
         let consensus = &self.consensus;
         let leader = vote.leader_id.node_id;
-        let Some(HeartbeatDeadline { heard_at, late_at, probe_timeout: probe_time }) = self.heartbeat_deadline(vote)
-        else {
-            return false;
-        };
-        let is_unheard = || consensus.leader_heard_at() == Some(heard_at);
-        sleep_until(late_at).await;
-        let deadline = Instant::now() + probe_time + consensus.round_trips().to_peer(leader) * 2;
+        let Some(heartbeat) = self.heartbeat_deadline(vote) else { return false };
+        let is_unheard = || consensus.leader_heard_at() == Some(heartbeat.heard_at);
+        sleep_until(heartbeat.late_at).await;
+        let deadline = Instant::now() + heartbeat.probe_timeout + consensus.round_trips().to_peer(leader) * 2;
         if !is_unheard() || self.answers_probe(leader, Lane::Forward, deadline).await {
             return false;
         }
@@ -316,20 +306,14 @@ impl FastFailover {
     /// Responds to another voter that asks whether this node has also lost the leader.
     pub async fn confirm_leader_gone(&self, leader: Option<wire::VoteState>) -> wire::ConfirmLeaderGoneResponse {
         let not_gone = wire::ConfirmLeaderGoneResponse::default();
-        let (Ok(vote), Ok(_permit)) = (convert::parse_vote(leader, "leader"), self.confirm_permits.try_acquire())
-        else {
-            return not_gone;
-        };
+        let Ok(vote) = convert::parse_vote(leader, "leader") else { return not_gone };
+        let Ok(_permit) = self.confirm_permits.try_acquire() else { return not_gone };
         let is_active = self.consensus.rollback_detector().check_not_suspended().is_ok();
         if !is_active || !self.still_follows(&vote) || !self.has_lost_leader(&vote).await {
             return not_gone;
         }
-        let own_candidacy = self.consensus.as_candidate();
-        wire::ConfirmLeaderGoneResponse {
-            gone: true,
-            last: own_candidacy.last_log_id.as_ref().map(convert::wire_log_id),
-            may_lead: own_candidacy.may_lead,
-        }
+        let ElectionCandidate { last_log_id, may_lead, .. } = self.consensus.as_candidate();
+        wire::ConfirmLeaderGoneResponse { gone: true, last: last_log_id.as_ref().map(convert::wire_log_id), may_lead }
     }
 
     /// Whether `node` responds on `lane` before the deadline. A request without a vote gets an immediate response.
@@ -359,10 +343,8 @@ impl FastFailover {
         let deadline = Instant::now() + CONFIRM_TIMEOUT + probe_time + consensus.round_trips().longest() * 3;
         // The `Hello` calls, sent every second, keep this lane connected, also between two followers.
         let witness = async |node: u64| {
-            let answer = self
-                .ask_if_leader_gone(node, Lane::Forward, Some(vote), deadline)
-                .await
-                .filter(|answer| answer.gone)?;
+            let answer = self.ask_if_leader_gone(node, Lane::Forward, Some(vote), deadline).await;
+            let answer = answer.filter(|answer| answer.gone)?;
             let last_log_id = answer.last.map(convert::log_id);
             let holds_root_key = consensus.member(node)?.keyed;
             Some(ElectionCandidate { node, last_log_id, holds_root_key, may_lead: answer.may_lead })
@@ -394,16 +376,12 @@ impl Consensus {
     /// Whether to refuse the pre-vote of the off-site node `from`, because this node is as good a candidate and its own timer is
     /// about to fire. The election timeouts alone cannot keep that order: the range of each `ElectionPriority` ends at the length
     /// of the lease, so the two ranges overlap.
-    pub(in crate::consensus) fn outranks_off_site_candidate(
-        &self,
-        from: u64,
-        candidate_last_log_id: Option<LogId>,
-    ) -> bool {
+    pub(crate) fn outranks_off_site_candidate(&self, from: u64, candidate_last: Option<LogId>) -> bool {
         let own_candidacy = self.as_candidate();
         let priority_window = self.timers().leader_silence_max() + self.timers().heartbeat();
         let is_better = own_candidacy.holds_root_key
             && own_candidacy.may_lead
-            && own_candidacy.last_log_id >= candidate_last_log_id
+            && own_candidacy.last_log_id >= candidate_last
             && !self.leader_preference().drained.contains(&own_candidacy.node);
         is_better
             && self.member(from).is_some_and(|member| !member.keyed)

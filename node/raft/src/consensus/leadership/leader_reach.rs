@@ -20,29 +20,29 @@ const LINKS_STABLE_FOR: Duration = Duration::from_secs(60);
 
 /// The other voters, compared with the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(in crate::consensus) struct VoterLinkComparison {
+pub(crate) struct VoterLinkComparison {
     /// The voters that reach a member that the leader has lost, and that reach more members in total.
-    pub(in crate::consensus) better: BTreeSet<u64>,
+    pub(crate) better: BTreeSet<u64>,
     /// The voters that lack a link that the leader has, or lacked it recently.
-    pub(in crate::consensus) worse: BTreeSet<u64>,
+    pub(crate) worse: BTreeSet<u64>,
 }
 
 /// Remembers when each node's link to each running member was last cut or relayed.
 #[derive(Default)]
-pub(in crate::consensus) struct MissingLinkHistory {
+pub(crate) struct MissingLinkHistory {
     last_missing_at: BTreeMap<(u64, u64), Instant>,
 }
 
 impl MissingLinkHistory {
     /// Records the missing links. Followers do this too, because a new leader must not hand the leadership straight back.
-    pub(in crate::consensus) fn record_missing_links(&mut self, links: &[Link], now: Instant) {
+    pub(crate) fn record_missing_links(&mut self, links: &[Link], now: Instant) {
         let is_missing = |link: &&Link| link.is_cut || (link.route.relay().is_some() && link.state_age >= CUT_AFTER);
         self.last_missing_at.extend(links.iter().filter(is_missing).map(|link| ((link.from, link.to), now)));
         self.last_missing_at.retain(|_, lacked| now.duration_since(*lacked) < LINKS_STABLE_FOR);
     }
 
     /// Compares each other voter's links with the leader's. `status` must be the leader's status.
-    pub(in crate::consensus) fn compare_with_leader(&self, status: &RaftStatus, links: &[Link]) -> VoterLinkComparison {
+    pub(crate) fn compare_with_leader(&self, status: &RaftStatus, links: &[Link]) -> VoterLinkComparison {
         let links_from = |node: u64| links.iter().filter(move |link| link.from == node);
         let is_unheard = |link: &Link| {
             let silent_for = status.member(link.to).and_then(|member| member.silent_for);

@@ -134,10 +134,8 @@ fn choose_successor(
     match leader_preference.preferred {
         Some(preferred_node) if preferred_node == status.node => None,
         // Return the leadership to the preferred node once that node has caught up.
-        Some(preferred_node)
-            if undrained().any(|id| id == preferred_node) && status.entries_behind(preferred_node) == Some(0) =>
-        {
-            Some((preferred_node, LeaderChangeCause::Preferred))
+        Some(preferred) if undrained().any(|id| id == preferred) && status.entries_behind(preferred) == Some(0) => {
+            Some((preferred, LeaderChangeCause::Preferred))
         }
         _ if keyed(status.node) => None,
         _ => undrained().find(|id| keyed(*id)).map(|to| (to, LeaderChangeCause::Preferred)),
@@ -185,8 +183,7 @@ impl<S: HandoverDriver> LeaderTasks<S> {
             sleep(CHECK_INTERVAL).await;
             let plan = self.driver.plan();
             let status = self.consensus.status();
-            let voters: Vec<u64> =
-                status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
+            let voters: Vec<u64> = status.voter_ids().collect();
             let links = self.consensus.reachability().links(&voters, std::time::Instant::now());
             history.record_missing_links(&links, Instant::now());
             if !status.is_leader() {
@@ -201,19 +198,15 @@ impl<S: HandoverDriver> LeaderTasks<S> {
                     Some(ClockWarning { offset_ms })
                 }
             });
-            let eligible =
-                self.consensus.ranked_successors(&status).filter(|id| self.consensus.disk_fault(*id).is_none());
-            let (eligible, leader_preference): (Vec<u64>, _) = (eligible.collect(), self.consensus.leader_preference());
-            let mut unfit = self.consensus.disk_space().nodes_low_on_space(
-                status.node,
-                voters.into_iter(),
-                std::time::Instant::now(),
-            );
-            unfit.extend(eligible.iter().filter(|id| self.consensus.is_unfit_to_lead(**id)));
+            let consensus = &self.consensus;
+            let eligible = consensus.ranked_successors(&status).filter(|id| consensus.disk_fault(*id).is_none());
+            let (eligible, leader_preference): (Vec<u64>, _) = (eligible.collect(), consensus.leader_preference());
+            let mut unfit =
+                consensus.disk_space().nodes_low_on_space(status.node, voters.into_iter(), std::time::Instant::now());
+            unfit.extend(eligible.iter().filter(|id| consensus.is_unfit_to_lead(**id)));
             let mut links = history.compare_with_leader(&status, &links);
-            links.worse.extend(
-                eligible.iter().filter(|id| self.consensus.round_trips().to_peer(**id) > SUCCESSOR_ROUND_TRIP_MAX),
-            );
+            let is_far = |id: &&u64| consensus.round_trips().to_peer(**id) > SUCCESSOR_ROUND_TRIP_MAX;
+            links.worse.extend(eligible.iter().filter(is_far));
             let options = SuccessorOptions { eligible: &eligible, unfit: &unfit, links: &links };
             let Some((to, cause)) = choose_successor(&status, &verdict, options, &leader_preference, &plan) else {
                 pending_handover = None;

@@ -59,12 +59,11 @@ pub async fn watch_for_stalled_leader(consensus: Consensus) {
         previous = status
             .is_leader()
             .then(|| LeaderApplyProgress::with_sample(previous, status.term, status.last_index, applied, now));
-        consensus.fitness.set_writes_stalled(
-            previous.is_some_and(|apply_progress| apply_progress.have_entries_waited(STALLED_AFTER, now)),
-        );
+        let is_stalled = previous.is_some_and(|progress| progress.have_entries_waited(STALLED_AFTER, now));
+        consensus.fitness.set_writes_stalled(is_stalled);
         // An operator who pauses failover turns elections off.
-        if let Some(apply_progress) = previous.filter(|_| now >= not_before && consensus.elections_enabled())
-            && consensus.step_down_if_stalled(&status, &apply_progress, now).await
+        if let Some(progress) = previous.filter(|_| now >= not_before && consensus.elections_enabled())
+            && consensus.step_down_if_stalled(&status, &progress, now).await
         {
             not_before = Instant::now() + RETRY_AFTER;
         }
@@ -73,24 +72,18 @@ pub async fn watch_for_stalled_leader(consensus: Consensus) {
 
 impl Consensus {
     /// Transfers the leadership or falls silent, if this leader is stalled or its disk is faulty. Returns whether it tried.
-    async fn step_down_if_stalled(
-        &self,
-        status: &RaftStatus,
-        apply_progress: &LeaderApplyProgress,
-        now: Instant,
-    ) -> bool {
+    async fn step_down_if_stalled(&self, status: &RaftStatus, progress: &LeaderApplyProgress, now: Instant) -> bool {
         let disk = self.disk_fault(status.node);
-        let is_stalled = apply_progress.have_entries_waited(STALLED_AFTER, now);
-        let is_behind = apply_progress.applied < apply_progress.inherited_index.min(status.committed_index)
-            && apply_progress.have_entries_waited(BEHIND_AFTER, now);
+        let is_stalled = progress.have_entries_waited(STALLED_AFTER, now);
+        let is_behind = progress.applied < progress.inherited_index.min(status.committed_index)
+            && progress.have_entries_waited(BEHIND_AFTER, now);
         if disk.is_none() && !is_stalled && !is_behind {
             return false;
         }
-        let waited_for = apply_progress.waiting.map_or(0, |(_, last)| last);
+        let waited_for = progress.waiting.map_or(0, |(_, last)| last);
         // A voter that is stuck at the same entry would do no better.
         let would_progress = |id: &u64| {
-            let has_applied_more =
-                self.fitness.peer_report(*id).is_some_and(|peer| peer.applied > apply_progress.applied);
+            let has_applied_more = self.fitness.peer_report(*id).is_some_and(|peer| peer.applied > progress.applied);
             self.disk_fault(*id).is_none() && (disk.is_some() || has_applied_more)
         };
         let has_log = |id: &u64| status.member(*id).is_some_and(|member| member.matched >= Some(waited_for));
@@ -108,7 +101,7 @@ impl Consensus {
             }
             return true;
         }
-        let voters = || status.members.iter().filter(|member| member.voter);
+        let voters = || status.voters();
         let others =
             voters().filter(|voter| voter.id != status.node && self.responds_with_healthy_disk(status, voter)).count();
         let commits_nothing = is_stalled && status.committed_index < waited_for;
@@ -129,12 +122,13 @@ mod tests {
 
     /// Whether a leader is stalled after these samples of its last and its applied index, taken one second apart.
     fn is_stalled(samples: impl IntoIterator<Item = (u64, u64)>) -> bool {
-        let (mut now, mut apply_progress) = (Instant::now(), None);
+        let mut now = Instant::now();
+        let mut progress = None;
         for (last, applied) in samples {
             now += Duration::from_secs(1);
-            apply_progress = Some(LeaderApplyProgress::with_sample(apply_progress, 7, last, applied, now));
+            progress = Some(LeaderApplyProgress::with_sample(progress, 7, last, applied, now));
         }
-        apply_progress.is_some_and(|apply_progress| apply_progress.have_entries_waited(STALLED_AFTER, now))
+        progress.is_some_and(|progress| progress.have_entries_waited(STALLED_AFTER, now))
     }
 
     #[test]

@@ -20,6 +20,7 @@ use tokio::time::{Instant, sleep};
 use crate::consensus::adapter::types::Metrics;
 use crate::consensus::handle::leader_transfer::{InstantInTerm, LeadershipEndEvents};
 use crate::consensus::handle::{Consensus, METRICS_POLL_INTERVAL};
+use crate::locked::Locked as _;
 
 /// A *tenure* is a term in which this node leads and has committed an entry. These are the facts of how it began.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -92,32 +93,22 @@ impl TenureTracker {
         // A leader receives no messages from itself, so after its own term there is no last message to measure from.
         let from_other = previous_leader.filter(|(leader, _)| *leader != node);
         let is_of_last_term = |moment: &InstantInTerm| previous_leader.is_some_and(|(_, term)| term == moment.term);
-        let takeover_request = end_events
-            .asked_to_take_over
-            .filter(|takeover_request| from_other.is_some() && is_of_last_term(takeover_request));
-        let loss_detected_at =
-            end_events.leader_loss_detected.filter(is_of_last_term).map(|loss_detected_at| loss_detected_at.at);
+        let time_in_last_term = |event: Option<InstantInTerm>| event.filter(is_of_last_term).map(|event| event.at);
+        let asked_at = time_in_last_term(end_events.asked_to_take_over).filter(|_| from_other.is_some());
+        let loss_detected_at = time_in_last_term(end_events.leader_loss_detected);
         let heard_at = heard_at.filter(|_| from_other.is_some());
-        let since = match takeover_request {
-            Some(takeover_request) => Some(takeover_request.at),
-            None => {
-                heard_at.or(end_events.handover_began.filter(is_of_last_term).map(|handover_began| handover_began.at))
-            }
-        };
+        let since = asked_at.or(heard_at).or(time_in_last_term(end_events.handover_began));
         let tenure = Tenure {
             term: observation.term,
             previous_leader: previous_leader.map(|(leader, _)| leader),
-            handed_over: takeover_request.is_some(),
-            detection_time: heard_at.filter(|_| takeover_request.is_none()).map(|heard_at| {
+            handed_over: asked_at.is_some(),
+            detection_time: heard_at.filter(|_| asked_at.is_none()).map(|heard_at| {
                 loss_detected_at.or(self.candidate_since).unwrap_or(now).saturating_duration_since(heard_at)
             }),
             write_gap: since.map(|since| now.saturating_duration_since(since)),
         };
-        *self = Self {
-            leader: Some((node, observation.term)),
-            candidate_since: None,
-            reported_term: Some(observation.term),
-        };
+        let term = observation.term;
+        *self = Self { leader: Some((node, term)), candidate_since: None, reported_term: Some(term) };
         Some(tenure)
     }
 }
@@ -140,7 +131,7 @@ impl TenureWatcher {
         loop {
             let observation = RaftObservation::from_metrics(&self.metrics.borrow_watched());
             let heard_at = self.consensus.leader_heard_at();
-            let end_events = self.consensus.transfers.end_events();
+            let end_events = *self.consensus.transfers.end_events.locked();
             let node = self.consensus.node();
             if let Some(tenure) = self.tracker.observe(node, observation, Instant::now(), heard_at, end_events) {
                 return Some(tenure);

@@ -18,7 +18,7 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// The address at which this node calls one peer, and the state of the search for another one.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 struct PeerAddress {
     /// The peer's address in the membership.
     member: String,
@@ -35,21 +35,11 @@ struct PeerAddress {
 
 impl PeerAddress {
     fn new(member: String) -> Self {
-        let address_in_use = member.clone();
-        Self {
-            member,
-            address_in_use,
-            previous_address: None,
-            last_advertised: None,
-            silent_since: None,
-            attempts: 0,
-            not_before: None,
-        }
+        Self { address_in_use: member.clone(), member, ..Self::default() }
     }
 
     fn switch_address(&mut self, address: String) {
-        let previous_address = std::mem::replace(&mut self.address_in_use, address);
-        self.previous_address = Some(previous_address);
+        self.previous_address = Some(std::mem::replace(&mut self.address_in_use, address));
         self.silent_since = None;
         self.attempts = 0;
         self.not_before = None;
@@ -58,7 +48,7 @@ impl PeerAddress {
 
 /// The routes to all peers. The task that sends Hello owns them.
 #[derive(Default, Debug)]
-pub(in crate::consensus) struct AddressBook {
+pub(crate) struct AddressBook {
     peers: BTreeMap<u64, PeerAddress>,
     /// Further addresses, from the operator or from joining.
     pub(crate) hints: Vec<String>,
@@ -66,7 +56,7 @@ pub(in crate::consensus) struct AddressBook {
 
 impl AddressBook {
     /// Updates the routes from the membership. A peer whose address has changed there is called at the new address.
-    pub(in crate::consensus) fn set_members(&mut self, members: &BTreeMap<u64, String>) {
+    pub(crate) fn set_members(&mut self, members: &BTreeMap<u64, String>) {
         self.peers.retain(|node, _| members.contains_key(node));
         for (node, address) in members {
             let route = self.peers.entry(*node).or_insert_with(|| PeerAddress::new(address.clone()));
@@ -80,19 +70,19 @@ impl AddressBook {
     }
 
     /// Returns the address at which this node calls `peer`.
-    pub(in crate::consensus) fn address_in_use(&self, peer: u64) -> Option<&str> {
+    pub(crate) fn address_in_use(&self, peer: u64) -> Option<&str> {
         self.peers.get(&peer).map(|route| route.address_in_use.as_str())
     }
 
     /// The peers that answer at another address than the membership has.
-    pub(in crate::consensus) fn moved_addresses(&self) -> BTreeMap<u64, String> {
+    pub(crate) fn moved_addresses(&self) -> BTreeMap<u64, String> {
         let moved_addresses =
             self.peers.iter().filter(|(_, route)| route.address_in_use != route.member && route.silent_since.is_none());
         moved_addresses.map(|(peer, route)| (*peer, route.address_in_use.clone())).collect()
     }
 
     /// Returns another address to try for `peer`, if an attempt is due. `last_advertised` is the address that the peer advertises.
-    pub(in crate::consensus) fn next_address_to_try(
+    pub(crate) fn next_address_to_try(
         &mut self,
         peer: u64,
         last_advertised: Option<String>,
@@ -126,14 +116,14 @@ impl AddressBook {
     }
 
     /// Records whether `peer` responded at its current address.
-    pub(in crate::consensus) fn record_response(&mut self, peer: u64, has_answered: bool, now: Instant) {
+    pub(crate) fn record_response(&mut self, peer: u64, has_answered: bool, now: Instant) {
         if let Some(route) = self.peers.get_mut(&peer) {
             route.silent_since = if has_answered { None } else { route.silent_since.or(Some(now)) };
         }
     }
 
     /// Switches the calls to `peer` to the address where it was found.
-    pub(in crate::consensus) fn record_found_address(&mut self, peer: u64, address: String) {
+    pub(crate) fn record_found_address(&mut self, peer: u64, address: String) {
         if let Some(route) = self.peers.get_mut(&peer).filter(|route| route.address_in_use != address) {
             route.switch_address(address);
         }
@@ -142,13 +132,13 @@ impl AddressBook {
 
 /// One node's report on its connection to a member that may have moved.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(in crate::consensus) struct AddressObservation<'a> {
+pub(crate) struct AddressObservation<'a> {
     /// Whether the reporting node reaches the member.
-    pub(in crate::consensus) reachable: bool,
+    pub(crate) reachable: bool,
     /// How long `reachable` has had its current value.
-    pub(in crate::consensus) state_age: Duration,
+    pub(crate) state_age: Duration,
     /// The address at which the member is reached, if it differs from the membership's address.
-    pub(in crate::consensus) moved_addresses: Option<&'a str>,
+    pub(crate) moved_addresses: Option<&'a str>,
 }
 
 /// How long a node must be unreachable for all peers before its advertised address is stored without proof.
@@ -157,7 +147,7 @@ const LOST_AFTER: Duration = Duration::from_secs(10);
 /// Whether the membership should store `last_advertised` as a node's address. It should if the node is reached there, or if the
 /// change cuts nobody off. While any node still reaches it at the stored address, nothing changes: an address that only
 /// some nodes can call, such as one on the local network, would cut off the rest.
-pub(in crate::consensus) fn should_store_new_address(
+pub(crate) fn should_store_new_address(
     last_advertised: &str,
     calls_get_through: bool,
     reports: &[AddressObservation<'_>],

@@ -9,15 +9,19 @@
 //! Each call carries one request at a time, and a failure ends the call, so a late answer is never taken for that of
 //! the next request.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use futures_util::FutureExt;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status, Streaming};
 
+use crate::locked::Locked as _;
+
+pub(crate) type OpenResult<R> = Result<Response<Streaming<R>>, Status>;
+
 /// A streaming RPC that gives one answer for each request.
-pub(in crate::consensus) trait StreamingMethod: Send {
+pub(crate) trait StreamingMethod: Send {
     type Request: Send + 'static;
     type Response: Send + 'static;
     /// The state that one call keeps between messages, to abridge requests and restore responses.
@@ -38,7 +42,7 @@ pub(in crate::consensus) trait StreamingMethod: Send {
     fn open_stream(
         self,
         requests: ReceiverStream<Self::Request>,
-    ) -> impl Future<Output = Result<Response<Streaming<Self::Response>>, Status>> + Send;
+    ) -> impl Future<Output = OpenResult<Self::Response>> + Send;
 }
 
 /// An open call, which carries one request at a time.
@@ -71,7 +75,7 @@ fn call_ended_error() -> Status {
 
 /// A pool of open calls. It grows to the largest number of concurrent requests, and later requests reuse its calls. It
 /// is stored with the channel that the calls use.
-pub(in crate::consensus) struct CallPool<M: StreamingMethod> {
+pub(crate) struct CallPool<M: StreamingMethod> {
     idle_calls: Mutex<Vec<OpenCall<M>>>,
 }
 
@@ -84,12 +88,8 @@ impl<M: StreamingMethod> Default for CallPool<M> {
 impl<M: StreamingMethod> CallPool<M> {
     /// Sends a request over an idle call, or over a new one, and waits for the response. Dropping the future ends that call, so a
     /// late response is never mistaken for the response to a later request.
-    pub(in crate::consensus) async fn send_request(
-        &self,
-        method: M,
-        request: M::Request,
-    ) -> Result<M::Response, Status> {
-        let free = self.idle_calls.lock().unwrap_or_else(PoisonError::into_inner).pop();
+    pub(crate) async fn send_request(&self, method: M, request: M::Request) -> Result<M::Response, Status> {
+        let free = self.idle_calls.locked().pop();
         let mut call = match free.and_then(OpenCall::if_still_open) {
             Some(mut call) => {
                 let request = M::abridge_request(&mut call.call_state, request);
@@ -100,7 +100,7 @@ impl<M: StreamingMethod> CallPool<M> {
         };
         let answer = call.responses.message().await?.ok_or_else(call_ended_error)?;
         let answer = M::restore_response(&mut call.call_state, answer)?;
-        self.idle_calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
+        self.idle_calls.locked().push(call);
         Ok(answer)
     }
 }

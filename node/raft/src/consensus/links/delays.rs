@@ -18,25 +18,25 @@ const OUTAGE_MIN: Duration = Duration::from_secs(3);
 const DELAY_WINDOW: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Clone, Copy, Debug)]
-pub(in crate::consensus) struct RecentMaxDelay {
+pub(crate) struct RecentMaxDelay {
     period_began: Instant,
     /// The longest delay of this period, and that of the period before.
     longest: [Duration; 2],
 }
 
 impl RecentMaxDelay {
-    pub(in crate::consensus) const fn new(now: Instant) -> Self {
+    pub(crate) const fn new(now: Instant) -> Self {
         Self { period_began: now, longest: [Duration::ZERO; 2] }
     }
 
-    pub(in crate::consensus) fn record_delay(&mut self, delay: Duration, now: Instant) {
+    pub(crate) fn record_delay(&mut self, delay: Duration, now: Instant) {
         if now - self.period_began >= DELAY_WINDOW {
             (self.period_began, self.longest) = (now, [Duration::ZERO, self.longest[0]]);
         }
         self.longest[0] = self.longest[0].max(delay);
     }
 
-    pub(in crate::consensus) fn get(&self) -> Duration {
+    pub(crate) fn get(&self) -> Duration {
         self.longest.into_iter().fold(DELAY_MIN, Duration::max)
     }
 }
@@ -62,10 +62,8 @@ impl ResponseTimes {
     }
 
     pub(crate) fn record_hello_answered(&mut self, peer: u64, now: Instant) {
-        let peer = self
-            .by_peer
-            .entry(peer)
-            .or_insert(PeerResponseTime { usual: RecentMaxDelay::new(now), awaited_since: None });
+        let new = PeerResponseTime { usual: RecentMaxDelay::new(now), awaited_since: None };
+        let peer = self.by_peer.entry(peer).or_insert(new);
         let wait_time = peer.awaited_since.take().map(|since| now - since).filter(|wait_time| *wait_time < OUTAGE_MIN);
         peer.usual.record_delay(wait_time.unwrap_or_default(), now);
     }

@@ -19,23 +19,18 @@ const PAUSE_MAX: Duration = Duration::from_secs(16);
 const SUCCESSES_MIN: u32 = 3;
 
 /// Computes this node's [`TunnelMap`] of relays and control connections from the link reports.
-pub(in crate::consensus) struct DetourPlanner {
+pub(crate) struct DetourPlanner {
     node: u64,
     /// When another node last failed to call this node directly.
     needed_at: Option<Instant>,
 }
 
 impl DetourPlanner {
-    pub(in crate::consensus) const fn new(node: u64) -> Self {
+    pub(crate) const fn new(node: u64) -> Self {
         Self { node, needed_at: None }
     }
 
-    pub(in crate::consensus) fn plan_tunnels(
-        &mut self,
-        members: &BTreeMap<u64, String>,
-        links: &[Link],
-        now: Instant,
-    ) -> TunnelMap {
+    pub(crate) fn plan_tunnels(&mut self, members: &BTreeMap<u64, String>, links: &[Link], now: Instant) -> TunnelMap {
         let node = self.node;
         // A suspended node reports nothing, so it may be unable to call this one without saying so.
         let may_fail = |link: &Link| link.from == node && link.reachable && has_no_link_reports(link.to, links);
@@ -52,12 +47,8 @@ impl DetourPlanner {
         } else {
             BTreeSet::new()
         };
-        TunnelMap {
-            members: members.clone(),
-            relays: relays_by_member(node, members, links),
-            control_targets,
-            ..TunnelMap::default()
-        }
+        let relays = relays_by_member(node, members, links);
+        TunnelMap { members: members.clone(), relays, control_targets, ..TunnelMap::default() }
     }
 }
 
@@ -93,7 +84,7 @@ struct RouteSearch {
 }
 
 /// Keeps moving connections from detours to better routes, until the future is dropped.
-pub(in crate::consensus) async fn keep_improving_routes(channels: &PeerChannels) {
+pub(crate) async fn keep_improving_routes(channels: &PeerChannels) {
     let mut searches: BTreeMap<u64, RouteSearch> = BTreeMap::new();
     loop {
         sleep(PAUSE_MIN).await;

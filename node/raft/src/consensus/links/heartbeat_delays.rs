@@ -8,7 +8,7 @@
 //! fire first.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use crate::consensus::adapter::raft_config::Timers;
 use crate::consensus::adapter::types::LeaderId;
 use crate::consensus::links::delays::RecentMaxDelay;
+use crate::locked::Locked as _;
 
 /// A probe's timeout on a low-latency link is this time plus the usual delay.
 const PROBE_TIME_MIN: Duration = Duration::from_millis(100);
@@ -45,46 +46,40 @@ pub(crate) struct HeartbeatDeadline {
 
 /// Records when this node last heard a leader, and the heartbeat delays on its link to each leader.
 #[derive(Debug)]
-pub(in crate::consensus) struct HeartbeatDelays {
+pub(crate) struct HeartbeatDelays {
     timers: Timers,
     history: Mutex<HeartbeatHistory>,
 }
 
 impl HeartbeatDelays {
-    pub(in crate::consensus) fn new(timers: Timers) -> Self {
+    pub(crate) fn new(timers: Timers) -> Self {
         Self { timers, history: Mutex::default() }
     }
 
     /// Records that a message from `leader` has arrived.
-    pub(in crate::consensus) fn record_heartbeat(&self, leader: LeaderId, now: Instant) {
-        let mut history = self.history();
+    pub(crate) fn record_heartbeat(&self, leader: LeaderId, now: Instant) {
+        let mut history = self.history.locked();
         let previous = history.last_heartbeat.replace((leader, now)).filter(|(former, _)| *former == leader);
         // A silence that outlasts the election timers is an outage, and says nothing about the link while it works.
         let silence = previous.map(|(_, at)| now - at).filter(|silence| *silence < self.timers.leader_silence_max());
-        let link = history
-            .links
-            .entry(leader.node_id)
-            .or_insert(LeaderLink { first_heard_at: now, delay: RecentMaxDelay::new(now) });
+        let new = LeaderLink { first_heard_at: now, delay: RecentMaxDelay::new(now) };
+        let link = history.links.entry(leader.node_id).or_insert(new);
         link.delay.record_delay(silence.unwrap_or_default().saturating_sub(self.timers.heartbeat()), now);
     }
 
     /// When any leader was last heard; `None` if none was since this node started.
-    pub(in crate::consensus) fn heard_at(&self) -> Option<Instant> {
-        self.history().last_heartbeat.map(|(_, at)| at)
+    pub(crate) fn heard_at(&self) -> Option<Instant> {
+        self.history.locked().last_heartbeat.map(|(_, at)| at)
     }
 
     /// Returns how long to wait for `leader`. `None` unless it was the last leader heard, over a link whose delays are known.
     pub(crate) fn heartbeat_deadline(&self, leader: LeaderId) -> Option<HeartbeatDeadline> {
-        let history = self.history();
+        let history = self.history.locked();
         let (_, heard_at) = history.last_heartbeat.filter(|(last_leader, _)| *last_leader == leader)?;
         let link = history.links.get(&leader.node_id).filter(|link| heard_at - link.first_heard_at >= LEARNING_TIME)?;
         let delay = link.delay.get();
         let late_at = heard_at + self.timers.heartbeat() + delay;
         Some(HeartbeatDeadline { heard_at, late_at, probe_timeout: PROBE_TIME_MIN + delay })
-    }
-
-    fn history(&self) -> MutexGuard<'_, HeartbeatHistory> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -9,7 +9,7 @@ pub const SKEW_MAX: Duration = Duration::from_secs(5);
 
 /// How this node's clock compares with those of the other voters.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(in crate::consensus) enum ClockVerdict {
+pub(crate) enum ClockVerdict {
     /// This node's clock agrees with a majority, or with all known clocks.
     Agrees,
     /// A majority agrees on another time. `correct_nodes` lists the nodes whose clocks show that time.
@@ -21,7 +21,7 @@ pub(in crate::consensus) enum ClockVerdict {
 impl ClockVerdict {
     /// Returns the correction to add to this node's clock before stamping an entry. It leads to the majority's time or, without a
     /// majority, to the slower clock: a stamp in the future would make every later request look expired until that time.
-    pub(in crate::consensus) fn correction_ms(&self) -> i64 {
+    pub(crate) fn correction_ms(&self) -> i64 {
         match self {
             Self::Agrees => 0,
             Self::Off { offset_ms, .. } => *offset_ms,
@@ -31,7 +31,7 @@ impl ClockVerdict {
 }
 
 /// Compares this node's clock with the other voters'. `offsets` holds each known voter's clock minus this node's.
-pub(in crate::consensus) fn compare_clocks(voters: usize, offsets: &[(u64, i64)], skew_max: Duration) -> ClockVerdict {
+pub(crate) fn compare_clocks(voters: usize, offsets: &[(u64, i64)], skew_max: Duration) -> ClockVerdict {
     let majority = voters / 2 + 1;
     let skew_ms_max = signed_millis(skew_max);
     let known_offsets: Vec<i64> = offsets.iter().map(|(_, offset)| *offset).chain([0]).collect();
@@ -61,7 +61,7 @@ pub(in crate::consensus) fn compare_clocks(voters: usize, offsets: &[(u64, i64)]
 
 /// Returns how far the clock of voter `node` is from the accepted time, or `None` if the voter may lead. `offset_ms` is relative
 /// to this node's clock. While the time is disputed, no clock counts as wrong.
-pub(in crate::consensus) fn excess_offset_ms(
+pub(crate) fn excess_offset_ms(
     verdict: &ClockVerdict,
     node: u64,
     offset_ms: Option<i64>,

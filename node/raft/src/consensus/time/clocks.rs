@@ -1,9 +1,10 @@
 //! Tracks the offsets of the other nodes' clocks, measured from the timestamps in heartbeats. This module decides
 //! nothing.
 
+use crate::locked::Locked as _;
 use plantao_net::time::signed_millis;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use super::steady::SteadyClock;
@@ -35,10 +36,10 @@ impl PeerClock {
 
 /// A node's two clocks as an append or its response carries them, in milliseconds UTC.
 #[derive(Clone, Copy, Debug, Default)]
-pub(in crate::consensus) struct ClockReadings {
-    pub(in crate::consensus) wall_ms: i64,
+pub(crate) struct ClockReadings {
+    pub(crate) wall_ms: i64,
     /// The [`SteadyClock`], or 0 if the node has no steady time yet.
-    pub(in crate::consensus) steady_ms: i64,
+    pub(crate) steady_ms: i64,
 }
 
 /// One reading of a peer's clock, and when this node received it.
@@ -73,12 +74,12 @@ impl PeerClocks {
     }
 
     /// Reads this node's own clocks, to send them to a peer.
-    pub(in crate::consensus) fn readings(&self) -> ClockReadings {
+    pub(crate) fn readings(&self) -> ClockReadings {
         ClockReadings { wall_ms: self.now_ms(), steady_ms: self.steady_clock.to_wire(tokio::time::Instant::now()) }
     }
 
     /// Returns the steady clock, which ignores jumps of the wall clocks.
-    pub(in crate::consensus) fn steady_clock(&self) -> &SteadyClock {
+    pub(crate) fn steady_clock(&self) -> &SteadyClock {
         &self.steady_clock
     }
 
@@ -91,16 +92,15 @@ impl PeerClocks {
 
     /// Records the time in a peer's request. The transit time is unknown, so the reading is used only if there is no recent one.
     pub fn record_request_time(&self, peer: u64, peer_ms: i64) {
-        let table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_fresh = table.get(&peer).is_some_and(|known| known.received_at.elapsed() < SAMPLE_TTL / 6);
-        drop(table);
+        let is_fresh = self.table.locked().get(&peer).is_some_and(|known| known.received_at.elapsed() < SAMPLE_TTL / 6);
+
         if !is_fresh {
             self.record_sample(peer, peer_ms, Duration::from_secs(1));
         }
     }
 
     fn record_sample(&self, peer: u64, peer_ms: i64, uncertainty: Duration) {
-        let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut table = self.table.locked();
         if table.len() < MEMBERS_MAX || table.contains_key(&peer) {
             let local_ms = self.now_ms();
             table.insert(peer, ClockSample { peer_ms, local_ms, uncertainty, received_at: Instant::now() });
@@ -109,7 +109,7 @@ impl PeerClocks {
 
     /// Returns the current offset of a peer's clock, computed from its last reading, unless that reading has expired.
     pub fn get(&self, peer: u64) -> Option<PeerClock> {
-        let sample = *self.table.lock().unwrap_or_else(PoisonError::into_inner).get(&peer)?;
+        let sample = *self.table.locked().get(&peer)?;
         let age = sample.received_at.elapsed();
         let elapsed_ms = signed_millis(age);
         let local_ms =

@@ -8,8 +8,9 @@
 //! ```
 //! `handle::cluster_time` describes the other inputs of a stamp.
 
+use crate::locked::Locked as _;
 use plantao_net::time::signed_millis;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::machine::RequestDeadline;
@@ -81,7 +82,7 @@ impl SteadyClock {
     /// Returns the steady time, given the wall clocks' `clock_ms`. Returns `None` if, since its start, this node has neither led
     /// nor received a steady time.
     pub(crate) fn read(&self, now: Instant, clock_ms: i64) -> Option<i64> {
-        let mut reading = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reading = self.reading.locked();
         let known = (*reading)?;
         let ms = known.read(now, clock_ms);
         if known.age_ms(now) >= READING_AGE_MS_MIN {
@@ -91,28 +92,28 @@ impl SteadyClock {
     }
 
     /// The value that nodes send each other; 0 for `None`.
-    pub(in crate::consensus) fn to_wire(&self, now: Instant) -> i64 {
-        let reading = *self.reading.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn to_wire(&self, now: Instant) -> i64 {
+        let reading = *self.reading.locked();
         reading.map_or(0, |reading| reading.ms.saturating_add(reading.age_ms(now)))
     }
 
     /// Takes the leader's steady time. `ms` is 0 until the leader has one.
-    pub(in crate::consensus) fn adopt_from_leader(&self, now: Instant, ms: i64) {
+    pub(crate) fn adopt_from_leader(&self, now: Instant, ms: i64) {
         if ms != 0 {
             self.set(now, ms);
         }
     }
 
     /// Adopts the steady time in a follower's response if this node has none, as when it leads right after its own start.
-    pub(in crate::consensus) fn adopt_if_unset(&self, now: Instant, ms: i64) {
-        let mut reading = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn adopt_if_unset(&self, now: Instant, ms: i64) {
+        let mut reading = self.reading.locked();
         if ms != 0 {
             reading.get_or_insert(SteadyReading { ms, read_at: now });
         }
     }
 
     pub(crate) fn set(&self, now: Instant, ms: i64) {
-        *self.reading.lock().unwrap_or_else(PoisonError::into_inner) = Some(SteadyReading { ms, read_at: now });
+        *self.reading.locked() = Some(SteadyReading { ms, read_at: now });
     }
 
     /// Returns `clock_ms`, capped at the steady time plus `skew_max`.

@@ -4,13 +4,14 @@
 //! ask(node, port) ─► ticket ─► CallBack on the node's control connection ─► the node calls: Answer(ticket) ─► the stream
 //! ```
 
+use crate::locked::Locked as _;
 use plantao_net::transport::Stream;
 use plantao_proto::peer::v1::Port;
 use plantao_proto::peer::v1::control::CallBack;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 
 /// Limit on one node's control connections: a working one, one that died unnoticed, and the same two for a clone of the node.
@@ -23,6 +24,7 @@ pub(super) struct CallbackRegistry {
     state: Mutex<CallbackState>,
 }
 
+#[derive(Default)]
 struct CallbackState {
     /// The control connections of each node, oldest first.
     listeners: BTreeMap<u64, Vec<ControlConnection>>,
@@ -45,12 +47,7 @@ pub(super) struct ControlRegistration {
 impl CallbackRegistry {
     /// Tickets begin at a random number, so that a callback meant for this node's previous process matches no ticket.
     pub(super) fn new(first_ticket: u64) -> Self {
-        let state = Mutex::new(CallbackState {
-            listeners: BTreeMap::new(),
-            pending_callbacks: BTreeMap::new(),
-            next_ticket: first_ticket,
-        });
-        Self { state }
+        Self { state: Mutex::new(CallbackState { next_ticket: first_ticket, ..CallbackState::default() }) }
     }
 
     pub(super) fn register_control_connection(&self, node: u64, process_id: u64) -> ControlRegistration {
@@ -108,7 +105,7 @@ impl CallbackRegistry {
 
     /// Locks the state, and prunes closed connections and cancelled waits, which keeps both bounded.
     fn state(&self) -> MutexGuard<'_, CallbackState> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.locked();
         state.pending_callbacks.retain(|_, (_, waiter)| !waiter.is_closed());
         state.listeners.retain(|_, listeners| {
             listeners.retain(|listener| !listener.requests.is_closed());

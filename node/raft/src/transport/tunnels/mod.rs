@@ -22,13 +22,14 @@ pub use splice::splice;
 pub use targets::TunnelTargets;
 
 use super::RoundTrips;
+use crate::locked::Locked as _;
 use callbacks::CallbackRegistry;
 use plantao_net::transport::{
     BoxedFuture, ChannelOptions, ClientConnection, ClientTls, ConnectError, ConnectTarget, ExpectedServer, Stream,
     race_staggered, tunnel,
 };
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fmt, io};
 use tokio::sync::watch;
@@ -118,22 +119,16 @@ impl fmt::Debug for Tunnels {
 impl Tunnels {
     /// Creates tunnels that connect only directly until they get a [`TunnelMap`]. `process_id` must be random.
     pub fn new(tls: ClientTls, process_id: u64) -> Self {
-        let map = watch::Sender::default();
         let callbacks = CallbackRegistry::new(process_id);
-        let shared = Arc::new(TunnelsState {
-            tls,
-            process_id,
-            map,
-            callbacks,
-            latest_routes: Mutex::default(),
-            round_trips: RoundTrips::default(),
-        });
-        Self { shared }
+        let map = watch::Sender::default();
+        let latest_routes = Mutex::default();
+        let round_trips = RoundTrips::default();
+        Self { shared: Arc::new(TunnelsState { tls, process_id, map, callbacks, latest_routes, round_trips }) }
     }
 
     /// Replaces the map, and forgets the routes to nodes that are no longer members.
     pub fn set_tunnel_map(&self, map: TunnelMap) {
-        self.latest_routes().retain(|node, _| map.members.contains_key(node));
+        self.latest_routes.locked().retain(|node, _| map.members.contains_key(node));
         self.map.send_if_modified(|known| std::mem::replace(known, map) != *known);
     }
 
@@ -156,11 +151,11 @@ impl Tunnels {
 
     /// Returns the route of the latest connection to `node`.
     pub(super) fn route(&self, node: u64) -> RouteKind {
-        self.latest_routes().get(&node).copied().unwrap_or_default()
+        self.latest_routes.locked().get(&node).copied().unwrap_or_default()
     }
 
     pub(super) fn record_route(&self, node: u64, route: RouteKind) {
-        self.latest_routes().insert(node, route);
+        self.latest_routes.locked().insert(node, route);
     }
 
     /// Connects to the peer port of `node`, whose address is `address`.
@@ -241,17 +236,14 @@ impl Tunnels {
 
     /// Whether to reach `node` through a callback instead of dialling it.
     fn needs_callback(&self, node: u64) -> bool {
-        self.callbacks.has_control_connection(node) && self.latest_routes().get(&node) != Some(&RouteKind::Direct)
+        self.callbacks.has_control_connection(node)
+            && self.latest_routes.locked().get(&node) != Some(&RouteKind::Direct)
     }
 
     /// Opens a connection without TLS to a member's address.
     async fn connect_without_tls(&self, node: u64, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
         let address = self.map.borrow().members.get(&node).cloned().ok_or(io::ErrorKind::NotFound)?;
         self.tls.network().connect(&address, send_buffer_bytes).await
-    }
-
-    fn latest_routes(&self) -> MutexGuard<'_, BTreeMap<u64, RouteKind>> {
-        self.latest_routes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

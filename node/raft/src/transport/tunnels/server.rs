@@ -90,11 +90,8 @@ impl TunnelSession {
                 Purpose::Open(open) => self.open(open, connection).await,
                 Purpose::Listen(listen) => {
                     send_tunnel_response(&mut connection, "").await?;
-                    let Err(error) = control::serve_control_connection(
-                        connection,
-                        callbacks.register_control_connection(node, listen.process_id),
-                    )
-                    .await;
+                    let registration = callbacks.register_control_connection(node, listen.process_id);
+                    let Err(error) = control::serve_control_connection(connection, registration).await;
                     Err(error)
                 }
                 Purpose::Answer(answer) => {
@@ -123,10 +120,8 @@ impl TunnelSession {
             target.accept_connection(Stream::Foreign(connection)).await;
             return Ok(());
         }
-        let Ok(Ok(far)) =
-            timeout(self.tunnels.detour_time_max(), self.tunnels.open_stream_without_relay(open.node_id, open.port()))
-                .await
-        else {
+        let opening = self.tunnels.open_stream_without_relay(open.node_id, open.port());
+        let Ok(Ok(far)) = timeout(self.tunnels.detour_time_max(), opening).await else {
             return send_tunnel_response(&mut connection, "the relay does not reach that node").await;
         };
         send_tunnel_response(&mut connection, "").await?;

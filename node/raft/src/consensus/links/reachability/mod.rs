@@ -20,11 +20,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use super::addresses::{AddressObservation, should_store_new_address};
 use super::delays::ResponseTimes;
+use crate::locked::Locked as _;
 use crate::transport::RouteKind;
 use plantao_node_base::config::address;
 
@@ -36,7 +37,7 @@ pub const REPORT_AGE_MAX: Duration = Duration::from_secs(15);
 /// memory.
 pub(super) const NODES_MAX: usize = plantao_node_types::limits::MEMBERS_MAX;
 /// Timeout of one call. A report's age omits the transit time, so the age may be too low by this much.
-pub(in crate::consensus) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
+pub(crate) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
 
 /// With up to this many reports, each Hello carries all of them. With more, an unchanged report is sent to a peer once in this
 /// many Hellos. Two Hellos pass each way per second, so the report is still renewed long before [`REPORT_AGE_MAX`].
@@ -133,7 +134,7 @@ impl Link {
 }
 
 /// One node's view of all links in the cluster. Cheap to clone.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Reachability {
     node: u64,
     reports: Arc<Mutex<BTreeMap<u64, StoredReport>>>,
@@ -147,13 +148,7 @@ pub struct Reachability {
 impl Reachability {
     /// Creates the empty view of `node`.
     pub fn new(node: u64) -> Self {
-        Self {
-            node,
-            reports: Arc::default(),
-            hello_counts: Arc::default(),
-            caller_ips: Arc::default(),
-            response_times: Arc::default(),
-        }
+        Self { node, ..Self::default() }
     }
 
     /// Records whether `peer` responded to a direct call from this node.
@@ -162,8 +157,8 @@ impl Reachability {
     }
 
     /// Records the route over which `peer` responded to this node, or `None` if the call failed.
-    pub(in crate::consensus) fn record_route(&self, peer: u64, route: Option<RouteKind>, now: Instant) {
-        let mut reports = self.lock_reports();
+    pub(crate) fn record_route(&self, peer: u64, route: Option<RouteKind>, now: Instant) {
+        let mut reports = self.reports.locked();
         let own_report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         let known = own_report.peers.get(&peer);
         if known.is_none_or(|known| known.route != route) && (known.is_some() || own_report.peers.len() < NODES_MAX) {
@@ -177,13 +172,8 @@ impl Reachability {
     }
 
     /// Records this node's advertised address, and the peers that it reaches at an address other than the one in the membership.
-    pub(in crate::consensus) fn record_addresses(
-        &self,
-        own_address: &str,
-        moved_addresses: BTreeMap<u64, String>,
-        now: Instant,
-    ) {
-        let mut reports = self.lock_reports();
+    pub(crate) fn record_addresses(&self, own_address: &str, moved_addresses: BTreeMap<u64, String>, now: Instant) {
+        let mut reports = self.reports.locked();
         let report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         report.address = Some(own_address.to_owned());
         report.moved_addresses = moved_addresses;
@@ -191,25 +181,25 @@ impl Reachability {
 
     /// Records whether this node's outbox holds work that has not been delivered to the cluster.
     pub fn set_has_undelivered_work(&self, has_undelivered: bool, now: Instant) {
-        self.lock_reports().entry(self.node).or_insert_with(|| StoredReport::new(now)).has_undelivered =
+        self.reports.locked().entry(self.node).or_insert_with(|| StoredReport::new(now)).has_undelivered =
             has_undelivered;
     }
 
     /// Returns the nodes whose latest report says that their outbox holds undelivered work.
     pub fn nodes_with_undelivered_work(&self) -> Vec<u64> {
-        self.lock_reports().iter().filter(|(_, report)| report.has_undelivered).map(|(node, _)| *node).collect()
+        self.reports.locked().iter().filter(|(_, report)| report.has_undelivered).map(|(node, _)| *node).collect()
     }
 
     /// Sets or renews the offer flags in this node's report.
     pub fn set_offer_flags(&self, offer_flags: u32, now: Instant) {
-        let mut reports = self.lock_reports();
+        let mut reports = self.reports.locked();
         let own_report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         (own_report.offer_flags, own_report.offered_at) = (offer_flags, now);
     }
 
     /// Returns a node's latest offer flags and their age.
     pub fn offer_flags(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
-        let reports = self.lock_reports();
+        let reports = self.reports.locked();
         let age = |report: &StoredReport| {
             now.saturating_duration_since(if node == self.node { report.offered_at } else { report.made_at })
         };
@@ -217,21 +207,21 @@ impl Reachability {
     }
 
     pub(crate) fn record_caller_ip(&self, peer: u64, source: IpAddr) {
-        self.caller_ips.lock().unwrap_or_else(PoisonError::into_inner).insert(peer, source);
+        self.caller_ips.locked().insert(peer, source);
     }
 
     /// The peers that call this node's address, each with the IP address from which its calls arrive.
     pub fn caller_ips(&self) -> BTreeMap<u64, IpAddr> {
-        let mut caller_ips = self.caller_ips.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let reports = self.lock_reports();
+        let mut caller_ips = self.caller_ips.locked().clone();
+        let reports = self.reports.locked();
         let route = |peer: &u64| reports.get(peer)?.peers.get(&self.node)?.route;
         caller_ips.retain(|peer, _| route(peer) == Some(RouteKind::Direct));
         caller_ips
     }
 
     /// Returns the address that `node` advertises, unless its report has expired.
-    pub(in crate::consensus) fn advertised_address(&self, node: u64, now: Instant) -> Option<String> {
-        let reports = self.lock_reports();
+    pub(crate) fn advertised_address(&self, node: u64, now: Instant) -> Option<String> {
+        let reports = self.reports.locked();
         let is_fresh = |report: &&StoredReport| node == self.node || now <= report.made_at + REPORT_AGE_MAX;
         reports.get(&node).filter(is_fresh)?.address.clone()
     }
@@ -252,13 +242,10 @@ impl Reachability {
             let observations = others.filter_map(|(_, report)| {
                 let reach = report.peers.get(&node)?;
                 let state_age = now.saturating_duration_since(reach.since);
-                let moved_address = report.moved_addresses.get(&node).map(String::as_str).filter(|at| *at != known);
+                let moved_addresses = report.moved_addresses.get(&node).map(String::as_str).filter(|at| *at != known);
                 // A detour says nothing about an address.
-                Some(AddressObservation {
-                    reachable: reach.route == Some(RouteKind::Direct),
-                    state_age,
-                    moved_addresses: moved_address,
-                })
+                let reachable = reach.route == Some(RouteKind::Direct);
+                Some(AddressObservation { reachable, state_age, moved_addresses })
             });
             let is_us = node == self.node;
             let is_detoured = fresh_by_node
@@ -273,7 +260,7 @@ impl Reachability {
 
     /// Merges reports received from a peer. The newest report of each node wins, and this node's own report is never replaced.
     pub fn merge_reports(&self, link_report: Vec<LinkReport>, now: Instant) {
-        let mut reports = self.lock_reports();
+        let mut reports = self.reports.locked();
         for LinkReport { node, age, address, peers, detours, moved_addresses, has_undelivered, offer_flags } in
             link_report.into_iter().take(NODES_MAX)
         {
@@ -289,23 +276,14 @@ impl Reachability {
                     let route = reachable.then(|| detours.get(&peer).copied().unwrap_or_default());
                     Some((peer, PeerReachability { route, since: made_at.checked_sub(state_age)? }))
                 });
-                let moved_addresses = moved_addresses
-                    .into_iter()
-                    .take(NODES_MAX)
-                    .filter(|(_, at)| address::check_peer_address(at).is_ok());
-                let (peers, moved_addresses) = (peers.collect(), moved_addresses.collect());
-                let address = address.filter(|at| address::check_peer_address(at).is_ok());
-                reports.insert(
-                    node,
-                    StoredReport {
-                        address,
-                        peers,
-                        moved_addresses,
-                        has_undelivered,
-                        offer_flags,
-                        ..StoredReport::new(made_at)
-                    },
-                );
+                let is_valid = |at: &String| address::check_peer_address(at).is_ok();
+                let moved_addresses =
+                    moved_addresses.into_iter().take(NODES_MAX).filter(|(_, at)| is_valid(at)).collect();
+                let peers = peers.collect();
+                let address = address.filter(is_valid);
+                let empty = StoredReport::new(made_at);
+                let report = StoredReport { address, peers, moved_addresses, has_undelivered, offer_flags, ..empty };
+                reports.insert(node, report);
             }
         }
     }
@@ -320,7 +298,7 @@ impl Reachability {
     pub fn reports_for_peer(&self, peer: u64, now: Instant) -> Vec<LinkReport> {
         let mut reports = self.fresh_reports(now);
         if reports.len() as u64 > REPORT_ROTATION_HELLOS {
-            let mut hello_counts = self.hello_counts.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut hello_counts = self.hello_counts.locked();
             hello_counts.retain(|peer, _| reports.contains_key(peer));
             // A peer without a report has just appeared and knows nothing yet, so it gets all reports.
             if reports.contains_key(&peer) {
@@ -337,33 +315,29 @@ impl Reachability {
     }
 
     fn to_link_reports(reports: BTreeMap<u64, StoredReport>, now: Instant) -> Vec<LinkReport> {
-        reports
-            .into_iter()
-            .map(|(node, report)| LinkReport {
+        let convert = |(node, report): (u64, StoredReport)| {
+            let detour = |reach: &PeerReachability| reach.route.filter(|route| *route != RouteKind::Direct);
+            let detours = report.peers.iter().filter_map(|(peer, reach)| Some((*peer, detour(reach)?))).collect();
+            let age_of = |since| report.made_at.saturating_duration_since(since);
+            let peers = report.peers.iter().map(|(peer, reach)| (*peer, reach.route.is_some(), age_of(reach.since)));
+            LinkReport {
                 node,
                 age: now.saturating_duration_since(report.made_at),
                 address: report.address,
-                detours: (report.peers.iter())
-                    .filter_map(|(peer, reach)| Some((*peer, reach.route.filter(|route| *route != RouteKind::Direct)?)))
-                    .collect(),
-                peers: report
-                    .peers
-                    .into_iter()
-                    .map(|(peer, reach)| {
-                        (peer, reach.route.is_some(), report.made_at.saturating_duration_since(reach.since))
-                    })
-                    .collect(),
+                detours,
+                peers: peers.collect(),
                 moved_addresses: report.moved_addresses.into_iter().collect(),
                 has_undelivered: report.has_undelivered,
                 offer_flags: report.offer_flags,
-            })
-            .collect()
+            }
+        };
+        reports.into_iter().map(convert).collect()
     }
 
     /// Forgets every node that is not in `members`.
     pub fn retain_members(&self, members: &BTreeSet<u64>) {
-        self.caller_ips.lock().unwrap_or_else(PoisonError::into_inner).retain(|node, _| members.contains(node));
-        let mut reports = self.lock_reports();
+        self.caller_ips.locked().retain(|node, _| members.contains(node));
+        let mut reports = self.reports.locked();
         reports.retain(|node, _| members.contains(node));
         for report in reports.values_mut() {
             report.peers.retain(|peer, _| members.contains(peer));
@@ -373,19 +347,15 @@ impl Reachability {
     }
 
     /// Removes the peers outside `targets` from this node's own report, because this node no longer calls them.
-    pub(in crate::consensus) fn retain_called_peers(&self, targets: &BTreeSet<u64>) {
+    pub(crate) fn retain_called_peers(&self, targets: &BTreeSet<u64>) {
         self.response_times().retain(targets);
-        if let Some(own_report) = self.lock_reports().get_mut(&self.node) {
+        if let Some(own_report) = self.reports.locked().get_mut(&self.node) {
             own_report.peers.retain(|peer, _| targets.contains(peer));
         }
     }
 
-    fn lock_reports(&self) -> MutexGuard<'_, BTreeMap<u64, StoredReport>> {
-        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn response_times(&self) -> MutexGuard<'_, ResponseTimes> {
-        self.response_times.lock().unwrap_or_else(PoisonError::into_inner)
+        self.response_times.locked()
     }
 
     /// Whether the answer of `peer` to a Hello is later than the link explains, and no node has passed on a newer report of it.
@@ -393,19 +363,14 @@ impl Reachability {
     #[must_use]
     pub fn is_hello_overdue(&self, peer: u64, now: Instant) -> bool {
         let Some(since) = self.response_times().overdue_since(peer, now.into()) else { return false };
-        self.lock_reports().get(&peer).is_none_or(|report| report.made_at <= since.into_std())
+        self.reports.locked().get(&peer).is_none_or(|report| report.made_at <= since.into_std())
     }
 
     /// Returns how long this node's own calls to `peer` have been failing.
     #[must_use]
     pub fn silent_for(&self, peer: u64) -> Option<Duration> {
-        let fresh_by_node = self.fresh_reports(Instant::now());
-        fresh_by_node
-            .get(&self.node)?
-            .peers
-            .get(&peer)
-            .filter(|reach| reach.route.is_none())
-            .map(|reach| reach.since.elapsed())
+        let reach = *self.fresh_reports(Instant::now()).get(&self.node)?.peers.get(&peer)?;
+        reach.route.is_none().then(|| reach.since.elapsed())
     }
 
     /// Returns an unreachable relay through which this node last reached a peer that is also unreachable.
@@ -443,14 +408,8 @@ impl Reachability {
                 let reachable = reach.route.is_some();
                 let is_cut = is_lost && lost_for >= CUT_AFTER;
                 let state_age = if is_cut { lost_for } else { state_age };
-                links.push(Link {
-                    from: *from,
-                    to: *to,
-                    reachable,
-                    route: reach.route.unwrap_or_default(),
-                    state_age,
-                    is_cut,
-                });
+                let route = reach.route.unwrap_or_default();
+                links.push(Link { from: *from, to: *to, reachable, route, state_age, is_cut });
             }
         }
         links
@@ -458,7 +417,7 @@ impl Reachability {
 
     /// Returns the unexpired reports. This node's own report is dated `now`.
     fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, StoredReport> {
-        let mut fresh_by_node = self.lock_reports().clone();
+        let mut fresh_by_node = self.reports.locked().clone();
         if let Some(own_report) = fresh_by_node.get_mut(&self.node) {
             own_report.made_at = now;
             if now > own_report.offered_at + REPORT_AGE_MAX {
