@@ -178,10 +178,8 @@ pub fn record_image_stats(uploads: usize, figures: Option<&DirectoryStats>) {
 }
 
 /// Converts a count to a gauge value.
+#[allow(clippy::cast_precision_loss)]
 pub fn as_gauge(value: u64) -> f64 {
     // Indexes stay far below 2^53. Losing precision beyond that is better than a conversion that panics.
-    #[allow(clippy::cast_precision_loss)]
-    {
-        value as f64
-    }
+    value as f64
 }

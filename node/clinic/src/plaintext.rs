@@ -4,22 +4,22 @@
 use crate::computers::accounts::{ComputerSecrets, FILE_VERSION};
 use crate::drafts::search_tokens::{REPLACES, find_replacement};
 use crate::imports::mask_digests;
-use crate::pipeline::Error;
 use crate::pipeline::booking_details::{corrected_texts, texts_in_document};
-use crate::pipeline::content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
 use crate::pipeline::frames::{CONTENT_VERSION, DIGESTS_VERSION, ENCAIXE_VERSION, FrameBinding, REASON_VERSION};
-use crate::pipeline::profiles;
 use crate::pipeline::profiles::{PROFILE_PART, Profile};
 use crate::pipeline::provisional::entry::{OutboxEntry, step_binding};
-use crate::pipeline::{content, keys};
+use crate::pipeline::{
+    DemographicsContent, DirectoryContent, Error, ImageContent, ImageDigests, Result, content, keys, profiles,
+};
 use bytes::Bytes;
 use minicbor::Decode;
 use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::imports::{ImportOrigin, ImportSubject};
 use plantao_node_rules::command::Sealed;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{ImageRow, KeyOwner, PendingRow, PersonRow};
-use plantao_node_rules::security::computers::ComputerRow;
-use plantao_node_rules::{ActorId, AppointmentId, ImageId, PatientId, UnitId, View, ViewFault, rows};
+use plantao_node_rules::security::computers::{BackupAccount, ComputerRow};
+use plantao_node_rules::{ActorId, AppointmentId, ImageId, PatientId, UnitId, View, rows};
 use plantao_node_store::crypto::{DataKey, FrameKind, Keyring, decrypt_chunk};
 use std::sync::Arc;
 use zeroize::Zeroizing;
@@ -32,7 +32,7 @@ pub struct RowDecryptor<'a> {
 
 impl<'a> RowDecryptor<'a> {
     /// `keyring` must have the root key.
-    pub fn new(keyring: &'a Keyring, view: &'a dyn View) -> Result<Self, ViewFault> {
+    pub fn new(keyring: &'a Keyring, view: &'a dyn View) -> ViewResult<Self> {
         keys::install_keyring(keyring, view)?;
         Ok(Self { keyring, view })
     }
@@ -42,12 +42,7 @@ impl<'a> RowDecryptor<'a> {
     }
 
     /// Decrypts the content of a unit, or of one of its professionals or rooms.
-    pub fn decrypt_directory(
-        &self,
-        unit: UnitId,
-        object: &[u8; 16],
-        frame: &Sealed,
-    ) -> Result<DirectoryContent, Error> {
+    pub fn decrypt_directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent> {
         decode_content(&self.decrypt(KeyOwner::Unit(unit), object, 1, FrameKind::Directory, frame)?)
     }
 
@@ -57,40 +52,35 @@ impl<'a> RowDecryptor<'a> {
         patient: PatientId,
         version: u32,
         frame: &Sealed,
-    ) -> Result<DemographicsContent, Error> {
-        decode_content(&self.decrypt_for_patient(
-            patient,
-            patient.as_bytes(),
-            version,
-            FrameKind::Demographics,
-            frame,
-        )?)
+    ) -> Result<DemographicsContent> {
+        let kind = FrameKind::Demographics;
+        decode_content(&self.decrypt_for_patient(patient, patient.as_bytes(), version, kind, frame)?)
     }
 
     /// Decrypts the login and the name of a web app user.
-    pub fn decrypt_profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+    pub fn decrypt_profile(&self, row: &PersonRow) -> Result<Profile> {
         self.decrypt_profile_frame(row.id, &row.profile)
     }
 
     /// Decrypts a profile from its frame. This also works for a person whom a program has named.
-    pub fn decrypt_profile_frame(&self, person: ActorId, frame: &Sealed) -> Result<Profile, Error> {
+    pub fn decrypt_profile_frame(&self, person: ActorId, frame: &Sealed) -> Result<Profile> {
         let key = profiles::people_key(self.keyring).map_err(|_| Error::Damaged)?;
         let context = profiles::person_binding(&person, PROFILE_PART).frame_context(self.keyring.cluster());
         decode_content(&self.keyring.decrypt(&key, &context, frame).map_err(|_| Error::Damaged)?)
     }
 
     /// The keys of the tokens by which erased patients are recognised.
-    pub fn erasure_keys(&self) -> Result<Vec<plantao_node_rules::command::Tag>, Error> {
+    pub fn erasure_keys(&self) -> Result<Vec<plantao_node_rules::command::Tag>> {
         crate::patients::erasure_tokens::erasure_keys(self.keyring, self.view())
     }
 
     /// Decrypts the reason why a booking may overlap others.
-    pub fn encaixe_reason(&self, unit: UnitId, id: AppointmentId, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+    pub fn encaixe_reason(&self, unit: UnitId, id: AppointmentId, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>> {
         self.decrypt(KeyOwner::Unit(unit), id.as_bytes(), ENCAIXE_VERSION, FrameKind::Reason, frame)
     }
 
     /// Decrypts an image's metadata, with the SHA-256 of its bytes.
-    pub fn decrypt_image_metadata(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
+    pub fn decrypt_image_metadata(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent> {
         let decrypt = |version, frame| self.decrypt(row.owner(), id.as_bytes(), version, FrameKind::Image, frame);
         let mut image: ImageContent = decode_content(&decrypt(CONTENT_VERSION, &row.content)?)?;
         if let Some(found) = &row.extracted {
@@ -100,7 +90,7 @@ impl<'a> RowDecryptor<'a> {
     }
 
     /// Decrypts the reason why a file was withdrawn; empty if it was not withdrawn, or no reason was given.
-    pub fn withdrawal_reason(&self, id: ImageId, row: &ImageRow) -> Result<Zeroizing<Vec<u8>>, Error> {
+    pub fn withdrawal_reason(&self, id: ImageId, row: &ImageRow) -> Result<Zeroizing<Vec<u8>>> {
         match row.withdrawal.as_ref().and_then(|withdrawal| withdrawal.reason.as_ref()) {
             Some(frame) => self.decrypt(row.owner(), id.as_bytes(), REASON_VERSION, FrameKind::Image, frame),
             None => Ok(Zeroizing::default()),
@@ -108,21 +98,17 @@ impl<'a> RowDecryptor<'a> {
     }
 
     /// The requests that a pending item holds, in their order.
-    pub fn pending_steps(&self, item: &PendingRow) -> Result<Vec<OutboxEntry>, Error> {
+    pub fn pending_steps(&self, item: &PendingRow) -> Result<Vec<OutboxEntry>> {
         let decrypt = |step: rows::PendingRequestRow| {
             let context = step_binding(step.owner, &step.request).frame_context(self.keyring.cluster());
-            decode_content(
-                &self
-                    .keyring
-                    .decrypt(&*self.data_key_of(step.owner)?, &context, &step.content)
-                    .map_err(|_| Error::Damaged)?,
-            )
+            let key = self.data_key_of(step.owner)?;
+            decode_content(&self.keyring.decrypt(&key, &context, &step.content).map_err(|_| Error::Damaged)?)
         };
         rows::pending_requests(self.view, item.id)?.into_iter().map(decrypt).collect()
     }
 
     /// Decrypts the notes that an importer keeps for the next import of a source.
-    pub fn source_notes(&self, source: &str, notes: &rows::SourceNotes) -> Result<Zeroizing<Vec<u8>>, Error> {
+    pub fn source_notes(&self, source: &str, notes: &rows::SourceNotes) -> Result<Zeroizing<Vec<u8>>> {
         let object = crate::imports::source_notes::source_object_id(source);
         self.decrypt(KeyOwner::Unit(notes.unit), &object, 1, FrameKind::Directory, &notes.content)
     }
@@ -133,7 +119,7 @@ impl<'a> RowDecryptor<'a> {
         id: AppointmentId,
         row: &rows::AppointmentRow,
         corrections: &BookingTexts<Option<rows::Correction>>,
-    ) -> Result<BookingTexts, Error> {
+    ) -> Result<BookingTexts> {
         let decrypt = |version, frame: &_| {
             self.decrypt_for_patient(row.patient, id.as_bytes(), version, FrameKind::Appointment, frame)
         };
@@ -145,36 +131,30 @@ impl<'a> RowDecryptor<'a> {
     }
 
     /// Returns the id that this cluster derives from a label.
-    pub fn id_from_label(&self, label: &str) -> Result<[u8; 16], Error> {
+    pub fn id_from_label(&self, label: &str) -> Result<[u8; 16]> {
         self.keyring.derive_patient_id(label).map_err(|_| Error::Damaged)
     }
 
     /// Returns the unmasked digests that an imported item's origin keeps.
-    pub fn imported_digests(&self, subject: ImportSubject, origin: &ImportOrigin) -> Result<Vec<[u8; 32]>, Error> {
+    pub fn imported_digests(&self, subject: ImportSubject, origin: &ImportOrigin) -> Result<Vec<[u8; 32]>> {
         mask_digests(self.keyring, subject, origin.source_digests.iter().map(|tag| tag.to_bytes()))
             .map_err(|_| Error::Damaged)
     }
 
     /// The passwords of a computer.
-    pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
+    pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets> {
         let owner = KeyOwner::Unit(row.unit);
-        let account = &row.account;
-        decode_content(&self.decrypt(
-            owner,
-            row.id.as_bytes(),
-            account.version,
-            FrameKind::Computer,
-            &account.secrets,
-        )?)
+        let BackupAccount { version, secrets, .. } = &row.account;
+        decode_content(&self.decrypt(owner, row.id.as_bytes(), *version, FrameKind::Computer, secrets)?)
     }
 
     /// The config, a key or a lock of a computer's repository.
-    pub fn decrypt_small_file(&self, row: &ComputerRow, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+    pub fn decrypt_small_file(&self, row: &ComputerRow, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>> {
         self.decrypt(KeyOwner::Unit(row.unit), row.id.as_bytes(), FILE_VERSION, FrameKind::Computer, frame)
     }
 
     /// Decrypts a chunk of an image or a document.
-    pub fn decrypt_chunk(&self, owner: KeyOwner, frame: Vec<u8>) -> Result<Bytes, Error> {
+    pub fn decrypt_chunk(&self, owner: KeyOwner, frame: Vec<u8>) -> Result<Bytes> {
         let key = self.data_key_of(owner)?;
         decrypt_chunk(self.keyring.cluster(), owner, &key, frame).map_err(|_| Error::Damaged)
     }
@@ -187,7 +167,7 @@ impl<'a> RowDecryptor<'a> {
         version: u32,
         kind: FrameKind,
         frame: &Sealed,
-    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+    ) -> Result<Zeroizing<Vec<u8>>> {
         self.decrypt(KeyOwner::Patient(patient), object, version, kind, frame)
     }
 
@@ -198,7 +178,7 @@ impl<'a> RowDecryptor<'a> {
         version: u32,
         kind: FrameKind,
         frame: &Sealed,
-    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+    ) -> Result<Zeroizing<Vec<u8>>> {
         if frame.as_bytes().is_empty() {
             return Ok(Zeroizing::default());
         }
@@ -206,19 +186,19 @@ impl<'a> RowDecryptor<'a> {
         self.keyring.decrypt(&*self.data_key_of(owner)?, &context, frame).map_err(|_| Error::Damaged)
     }
 
-    fn data_key_of(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
+    fn data_key_of(&self, owner: KeyOwner) -> Result<Arc<DataKey>> {
         let wrapped = keys::usable_key(self.view, owner)?.ok_or(Error::Damaged)?;
         self.keyring.data_key(owner, &wrapped).map_err(|_| Error::Damaged)
     }
 }
 
-fn decode_content<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, Error> {
+fn decode_content<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T> {
     content::decode(bytes).ok_or(Error::Damaged)
 }
 
 impl RowDecryptor<'_> {
     /// As `SearchTokens::replacement_of`.
-    pub fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>, Error> {
+    pub fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>> {
         let token = |id: ImageId| self.keyring.account_digest(REPLACES, id.as_bytes()).map_err(|_| Error::Damaged);
         find_replacement(self.view(), &token, id, row, &|id, row| self.decrypt_image_metadata(id, row))
     }

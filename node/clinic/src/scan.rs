@@ -2,9 +2,9 @@
 
 use minicbor::Decode;
 use plantao_node_rules::base::view::Order;
-use plantao_node_rules::codec;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{KeyRange, PatientRow, prefix};
-use plantao_node_rules::{View, ViewFault};
+use plantao_node_rules::{View, ViewFault, codec};
 use plantao_text::text;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ const PAGE_ROWS: usize = 200;
 pub fn scan_rows<T: for<'b> Decode<'b, ()>>(
     view: &dyn View,
     prefix: u8,
-) -> impl Iterator<Item = Result<([u8; 16], T), ViewFault>> {
+) -> impl Iterator<Item = ViewResult<([u8; 16], T)>> {
     let mut range = Some(KeyRange::with_prefix(vec![prefix]));
     let pages = std::iter::from_fn(move || {
         let rest = range.take()?;
@@ -46,7 +46,7 @@ impl ItemCounts {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn count_all(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn count_all(view: &dyn View) -> ViewResult<Self> {
         let count = |prefix| scan_rows::<SkippedRow>(view, prefix).try_fold(0, |count, row| row.map(|_| count + 1));
         Ok(Self {
             patients: count(prefix::PATIENT)?,
@@ -61,21 +61,19 @@ impl ItemCounts {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn count_unerased(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn count_unerased(view: &dyn View) -> ViewResult<Self> {
         let patients = scan_rows::<PatientRow>(view, prefix::PATIENT)
             .map(|entry| entry.map(|(_, row)| u64::from(row.erased_at.is_none())));
-        Ok(Self { patients: patients.sum::<Result<_, ViewFault>>()?, ..Self::count_all(view)? })
+        Ok(Self { patients: patients.sum::<ViewResult<_>>()?, ..Self::count_all(view)? })
     }
 }
 
 impl std::fmt::Display for ItemCounts {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { patients, bookings, records, consents, images } = self;
-        write!(
-            f,
-            "{}",
-            text!("store-patients-bookings-records-consents-images", patients, bookings, records, consents, images)
-        )
+        let text =
+            text!("store-patients-bookings-records-consents-images", patients, bookings, records, consents, images);
+        write!(f, "{text}")
     }
 }
 

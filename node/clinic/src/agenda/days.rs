@@ -4,20 +4,24 @@ use super::Agenda;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::ResponseGap;
 use crate::patients::PatientRegistry;
-use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
+use crate::pipeline::lists::{ALL_TIMES, agenda_cursor, bookings_page};
 use crate::pipeline::read::{Booking, sees_agenda_texts};
+use crate::pipeline::{Error, Result};
 use plantao_node_rules::clinic::agenda::{Block, BookingTexts, Slot, arrival_booking_version, overlapping_blocks};
 use plantao_node_rules::clinic::audit::{Action, Module, OPENED_AGENDA_MS_MAX, Object};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::Resource;
-use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, AuditStart, PAGE_ROWS_MAX};
-use plantao_node_rules::{Actor, AppointmentId, ClusterTime, Interval, PatientId, UnitId, View, ViewFault, rows};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::rows::{AgendaFilter, AgendaOwner, AuditStart, PAGE_ROWS_MAX};
+use plantao_node_rules::{Actor, AppointmentId, ClusterTime, Interval, PatientId, UnitId, View, rows};
 use plantao_text::Phrase;
 use std::collections::{BTreeMap, BTreeSet};
 
 const BOOKINGS_MAX: usize = 3 * PAGE_ROWS_MAX;
 const CHANGES_MAX: usize = 256;
+
+pub type BlockWithReason = (Resource, Block, String);
 
 #[derive(Default)]
 pub struct AgendaDays {
@@ -26,7 +30,7 @@ pub struct AgendaDays {
     /// The bookings that an import has made an encaixe (an overbooking).
     pub imported_encaixes: BTreeSet<AppointmentId>,
     pub patients: BTreeMap<PatientId, PatientContact>,
-    pub blocks: Vec<(Resource, Block, String)>,
+    pub blocks: Vec<BlockWithReason>,
     pub has_more: bool,
     pub gaps: Vec<ResponseGap>,
 }
@@ -59,11 +63,11 @@ pub struct PatientContact {
 }
 
 impl Agenda<'_> {
-    pub async fn open_agenda(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<AgendaDays, Error> {
+    pub async fn open_agenda(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<AgendaDays> {
         if days.length_ms() > OPENED_AGENDA_MS_MAX {
             return Err(Error::Invalid { field: "to_ms", why: Phrase("request-more-than-week-after") });
         }
-        self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+        self.authorize_list(actor, Module::Agenda, Some(unit)).await?;
         let mut read = Ok(Default::default());
         let made_at = self.read_consistently(&mut |view| read = unit_bookings(view, unit, days));
         let (bookings, decided_at) = read?;
@@ -99,43 +103,27 @@ impl Agenda<'_> {
         Ok(open)
     }
 
-    pub(crate) fn contact_of(&self, patient: PatientId) -> Result<PatientContact, Error> {
+    pub(crate) fn contact_of(&self, patient: PatientId) -> Result<PatientContact> {
         let main = rows::merged_registrations(self.view(), patient)?.first().copied().unwrap_or(patient);
         let row = rows::patient(self.view(), main)?.ok_or(Error::Damaged)?;
         let open = PatientRegistry::new(self).decrypt_with_duplicates(main, &row)?;
         let who = open.combined.unwrap_or(open.content);
-        Ok(PatientContact {
-            name: who.display_name().to_owned(),
-            has_died: who.day_of_death().is_some(),
-            phones: who.phones,
-        })
+        let (name, has_died) = (who.display_name().to_owned(), who.day_of_death().is_some());
+        Ok(PatientContact { name, has_died, phones: who.phones })
     }
 
     /// The blocks of a unit's professionals and rooms, each with its reason.
-    pub async fn list_blocks(
-        &self,
-        actor: &Actor,
-        unit: UnitId,
-        days: Interval,
-    ) -> Result<Vec<(Resource, Block, String)>, Error> {
-        self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+    pub async fn list_blocks(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Vec<BlockWithReason>> {
+        self.authorize_list(actor, Module::Agenda, Some(unit)).await?;
         self.decrypt_blocks(actor, unit, days)
     }
 
-    fn decrypt_blocks(
-        &self,
-        actor: &Actor,
-        unit: UnitId,
-        days: Interval,
-    ) -> Result<Vec<(Resource, Block, String)>, Error> {
+    fn decrypt_blocks(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Vec<BlockWithReason>> {
         let view = self.view();
         let mut blocks = Vec::new();
-        let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?
-            .into_iter()
-            .map(|(id, _)| Resource::Practitioner(id));
-        for resource in people
-            .chain(rows::rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().map(|(id, _)| Resource::Room(id)))
-        {
+        let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter();
+        let rooms = rows::rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().map(|(id, _)| Resource::Room(id));
+        for resource in people.map(|(id, _)| Resource::Practitioner(id)).chain(rooms) {
             for block in overlapping_blocks(view, resource, days)? {
                 let reason = if sees_agenda_texts(actor, unit) {
                     self.decrypt_directory(unit, block.id.as_bytes(), &block.reason)?.name
@@ -149,15 +137,11 @@ impl Agenda<'_> {
     }
 
     /// Returns the open pages that the entries after `after` and up to `index` have made stale.
-    pub fn web_pages_to_reload(&self, after: u64, index: u64) -> Result<WebPagesToReload, Error> {
+    pub fn web_pages_to_reload(&self, after: u64, index: u64) -> Result<WebPagesToReload> {
         let view = self.view();
         let mut outdated = WebPagesToReload::default();
-        let entries = rows::audit_entries(
-            view,
-            AuditStart::Index(after.saturating_add(1)),
-            index.saturating_add(1),
-            CHANGES_MAX,
-        )?;
+        let from = AuditStart::Index(after.saturating_add(1));
+        let entries = rows::audit_entries(view, from, index.saturating_add(1), CHANGES_MAX)?;
         let writes = entries.iter().map(|(_, entry)| entry).filter(|it| it.refusal == 0 && it.action != Action::Read);
         // After a separation, one registration no longer leads to the other.
         if entries.len() == CHANGES_MAX || writes.clone().any(|it| it.action == Action::Separate) {
@@ -179,10 +163,8 @@ impl Agenda<'_> {
                     }
                 }
                 (Module::Patients, Action::Amend, _) => {
-                    let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
                     for patient in registrations {
-                        let of = AgendaOwner::Patient(patient);
-                        let bookings = rows::agenda_bookings(view, of, ever, AgendaFilter::All, None, PAGE_ROWS_MAX)?;
+                        let bookings = bookings_page(view, AgendaOwner::Patient(patient), ALL_TIMES)?;
                         bookings.iter().for_each(|(_, row)| outdated.mark_slot_stale(&row.slot));
                     }
                 }
@@ -205,18 +187,12 @@ impl Agenda<'_> {
 }
 
 /// Returns a unit's bookings in `days`, and the cluster time of the last audit trail entry.
-fn unit_bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Booking>, ClusterTime), ViewFault> {
-    let mut bookings: Vec<Booking> = Vec::new();
+fn unit_bookings(view: &dyn View, unit: UnitId, days: Interval) -> ViewResult<(Vec<Booking>, ClusterTime)> {
+    let owner = AgendaOwner::Unit(unit);
+    let mut bookings = Vec::new();
     for full_pages in 1..=BOOKINGS_MAX / PAGE_ROWS_MAX {
-        let after = bookings.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
-        bookings.extend(rows::agenda_bookings(
-            view,
-            AgendaOwner::Unit(unit),
-            days,
-            AgendaFilter::All,
-            after,
-            PAGE_ROWS_MAX,
-        )?);
+        let after = bookings.last().map(agenda_cursor);
+        bookings.extend(rows::agenda_bookings(view, owner, days, AgendaFilter::All, after, PAGE_ROWS_MAX)?);
         if bookings.len() < full_pages * PAGE_ROWS_MAX {
             break;
         }

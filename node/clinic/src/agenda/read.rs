@@ -2,13 +2,12 @@
 
 use super::Agenda;
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::pipeline::Error;
 use crate::pipeline::read::{Booking, page_across_registrations};
+use crate::pipeline::{Error, Result, is_allowed};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
 use plantao_node_rules::{rows, *};
@@ -23,7 +22,7 @@ impl Agenda<'_> {
         actor: &Actor,
         id: AppointmentId,
         content: bool,
-    ) -> Result<(rows::AppointmentRow, Vec<u8>, BookingTexts), Error> {
+    ) -> Result<(rows::AppointmentRow, Vec<u8>, BookingTexts)> {
         let row = rows::appointment(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);
         self.authorize_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
@@ -51,7 +50,7 @@ impl Agenda<'_> {
         interval: Interval,
         after: Option<AgendaCursor>,
         limit: usize,
-    ) -> Result<(Vec<Booking>, Option<Booking>), Error> {
+    ) -> Result<(Vec<Booking>, Option<Booking>)> {
         let view = self.view();
         let unit = match owner {
             AgendaOwner::Unit(unit) => Some(unit),
@@ -60,7 +59,7 @@ impl Agenda<'_> {
             // A patient's bookings may be in several units, so each booking is checked below.
             AgendaOwner::Patient(_) => actor.unit,
         };
-        self.authorize_read(actor, Module::Agenda, unit, Object::Many, None).await?;
+        self.authorize_list(actor, Module::Agenda, unit).await?;
         if let (AgendaOwner::Patient(patient), None) = (owner, after) {
             self.audit_listing_by_program(actor, Object::Patient(patient), patient).await?;
         }
@@ -70,14 +69,11 @@ impl Agenda<'_> {
         self.read_consistently(&mut |view| {
             let list = |owner| rows::agenda_bookings(view, owner, interval, AgendaFilter::All, after, limit);
             page = match owner {
-                AgendaOwner::Patient(patient) => page_across_registrations(
-                    view,
-                    patient,
-                    Order::Ascending,
-                    limit,
-                    |id| list(AgendaOwner::Patient(id)),
-                    |(id, row)| (row.slot.interval.start, *id),
-                ),
+                AgendaOwner::Patient(patient) => {
+                    let place = |(id, row): &Booking| (row.slot.interval.start, *id);
+                    let list = |id| list(AgendaOwner::Patient(id));
+                    page_across_registrations(view, patient, Order::Ascending, limit, list, place)
+                }
                 other => list(other),
             };
         });
@@ -94,9 +90,7 @@ impl Agenda<'_> {
         let last = bookings.last().filter(|_| bookings.len() == limit).cloned();
         if actor.unit.is_some() {
             // A professional may work in two units, and this caller may not see the other unit's bookings.
-            bookings.retain(|(_, row)| {
-                check_access(actor, Module::Agenda, Action::Read, Some(row.slot.unit)) == AccessDecision::Allowed
-            });
+            bookings.retain(|(_, row)| is_allowed(actor, Module::Agenda, Action::Read, Some(row.slot.unit)));
         }
         Ok((bookings, last))
     }

@@ -2,18 +2,18 @@
 //! unit, but show only the caller's unit.
 
 use super::Agenda;
-use crate::pipeline::Error;
+use crate::pipeline::lists::agenda_cursor;
 use crate::pipeline::read::{Booking, collect_pages, sees_agenda_texts};
+use crate::pipeline::{Error, Result, add_ms};
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::{LENGTH_MS_MAX, Overlap, Slot, SlotConflict};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::command::AppointmentState::Closed;
 use plantao_node_rules::model::outcome::Resource;
-use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, Occupancy, PAGE_ROWS_MAX};
-use plantao_node_rules::{
-    Actor, AppointmentId, ClusterTime, Interval, PatientId, RoomId, UnitId, View, ViewFault, rows,
-};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::rows::{AgendaFilter, AgendaOwner, Occupancy, PAGE_ROWS_MAX};
+use plantao_node_rules::{Actor, AppointmentId, ClusterTime, Interval, PatientId, RoomId, UnitId, View, rows};
 use plantao_text::Phrase;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,33 +41,26 @@ pub struct FreeRoom {
 
 impl Agenda<'_> {
     /// Returns the unit's rooms with their free times, best first, and the slot that the booking being moved holds in this unit.
-    pub async fn find_free_times(
-        &self,
-        actor: &Actor,
-        query: VacancyQuery,
-    ) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
+    pub async fn find_free_times(&self, actor: &Actor, query: VacancyQuery) -> Result<(Vec<FreeRoom>, Option<Slot>)> {
         let view = self.view();
         let VacancyQuery { slot, patient, moved, hours } = query;
         if hours.length_ms() > 2 * LENGTH_MS_MAX || !(1..=LENGTH_MS_MAX).contains(&slot.interval.length_ms()) {
             return Err(Error::Invalid { field: "to_ms", why: Phrase("request-gives-more-than-two-days") });
         }
-        self.authorize_read(actor, Module::Agenda, Some(slot.unit), Object::Many, None).await?;
+        self.authorize_list(actor, Module::Agenda, Some(slot.unit)).await?;
         if let Some(patient) = patient {
             if !sees_agenda_texts(actor, slot.unit) {
                 return Err(Error::Denied);
             }
             self.audit_listing_by_program(actor, Object::Many, patient).await?;
         }
-        let day =
-            Interval { start: ClusterTime::saturating_from_millis(hours.start.millis() - USUAL_ROOM_MS), ..hours };
+        let day = Interval { start: add_ms(hours.start, -USUAL_ROOM_MS), ..hours };
         let held = |owner| rows::agenda_index_entries(view, owner, Occupancy::Held, day, None, PAGE_ROWS_MAX);
         let worked =
             BTreeSet::from_iter(held(AgendaOwner::Practitioner(slot.practitioner))?.iter().map(|it| it.appointment));
         let mut ranked = Vec::new();
-        for (room, _) in rows::rooms(view, Some(slot.unit), None, PAGE_ROWS_MAX)?
-            .into_iter()
-            .filter(|(_, row)| row.retired_at.is_none())
-        {
+        let rooms = rows::rooms(view, Some(slot.unit), None, PAGE_ROWS_MAX)?;
+        for (room, _) in rooms.into_iter().filter(|(_, row)| row.retired_at.is_none()) {
             let slot = Slot { room, ..slot };
             let uses = held(AgendaOwner::Room(room))?;
             let obstacle = agenda::first_conflict(view, &slot, patient, &Overlap::Refuse, moved)?;
@@ -90,11 +83,11 @@ impl Agenda<'_> {
         actor: &Actor,
         unit: UnitId,
         blocks: &[(Resource, Interval)],
-    ) -> Result<(Vec<Booking>, usize), Error> {
+    ) -> Result<(Vec<Booking>, usize)> {
         if blocks.len() > BLOCKS_MAX {
             return Err(Error::Invalid { field: "blocks", why: Phrase("request-more-than-2-000") });
         }
-        self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+        self.authorize_list(actor, Module::Agenda, Some(unit)).await?;
         let view = self.view();
         let mut blocked = BTreeMap::new();
         for (resource, during) in blocks {
@@ -111,7 +104,7 @@ impl Agenda<'_> {
 }
 
 /// Returns the unit's upcoming bookings that overlap any block. An encaixe is left out, because its overlap may be intended.
-fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Result<Vec<Booking>, ViewFault> {
+fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> ViewResult<Vec<Booking>> {
     let coming = Interval { start: now, end: ClusterTime::MAX };
     let mut blocks = BTreeMap::new();
     let mut blocked = Vec::new();
@@ -131,9 +124,7 @@ fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Res
     Ok(blocked)
 }
 
-fn slot_holding_bookings(view: &dyn View, owner: AgendaOwner, during: Interval) -> Result<Vec<Booking>, ViewFault> {
-    collect_pages(
-        |after| rows::agenda_bookings(view, owner, during, AgendaFilter::Held, after, PAGE_ROWS_MAX),
-        |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
-    )
+fn slot_holding_bookings(view: &dyn View, owner: AgendaOwner, during: Interval) -> ViewResult<Vec<Booking>> {
+    let page = |after| rows::agenda_bookings(view, owner, during, AgendaFilter::Held, after, PAGE_ROWS_MAX);
+    collect_pages(page, agenda_cursor)
 }

@@ -3,9 +3,9 @@
 use super::Audit;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::ResponseGap;
-use crate::pipeline::Error;
 use crate::pipeline::content::former_names::former_name_at;
-use crate::pipeline::profiles::{Profiles, certificates_by_actor, short_name};
+use crate::pipeline::profiles::{certificates_by_actor, short_name};
+use crate::pipeline::{Error, Result};
 use plantao_net::time::ZONE_DEFAULT;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, visit_patient_audit};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, rows};
@@ -39,27 +39,19 @@ pub struct AccessEventWithNames {
 }
 
 impl Audit<'_> {
-    pub(crate) async fn list_accesses(
-        &self,
-        actor: &Actor,
-        query: AccessQuery,
-    ) -> Result<Vec<AccessEventWithNames>, Error> {
+    pub(crate) async fn list_accesses(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<AccessEventWithNames>> {
         let actor = &self.actor_permitted_to(actor, Module::Audit, Action::Read)?;
         self.authorize_read(actor, Module::Audit, actor.unit, Object::Many, Some(query.patient)).await?;
-        let requests = self.requests.clone();
         let actor = *actor;
-        plantao_node_base::work::blocking(move || {
-            Audit::new(&requests).add_names(Audit::new(&requests).access_events(&actor, query)?)
-        })
-        .await
-        .map_err(|_| Error::Damaged)?
+        let listing = self.blocking(move |requests| Audit::new(requests).named_accesses(&actor, query));
+        listing.await.map_err(|_| Error::Damaged)?
     }
 
     /// Returns the reasons why the list of [`Self::list_accesses`] may be incomplete.
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) fn gaps_in_access_list(&self, actor: &Actor, patient: PatientId) -> Result<Vec<ResponseGap>, Error> {
+    pub(crate) fn gaps_in_access_list(&self, actor: &Actor, patient: PatientId) -> Result<Vec<ResponseGap>> {
         let actor = self.actor_permitted_to(actor, Module::Audit, Action::Read)?;
         let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
         if let Some(unit) = self.unit_filter(&actor, &rows::merged_registrations(self.view(), patient)?)? {
@@ -70,7 +62,7 @@ impl Audit<'_> {
 
     /// Returns the only unit whose entries the caller gets, or `None` for all units. An entry carries the reader's unit, but a
     /// unit is responsible for its own patients wherever they are read.
-    fn unit_filter(&self, actor: &Actor, registrations: &[PatientId]) -> Result<Option<UnitId>, Error> {
+    fn unit_filter(&self, actor: &Actor, registrations: &[PatientId]) -> Result<Option<UnitId>> {
         let mut only_in = actor.unit;
         for id in registrations {
             let home = rows::patient(&**self.state(), *id)?.map(|row| row.unit);
@@ -80,7 +72,7 @@ impl Audit<'_> {
     }
 
     /// Returns one page of accesses, in the order of the audit trail.
-    pub(crate) fn access_events(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<AccessEvent>, Error> {
+    fn access_events(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<AccessEvent>> {
         let view = &**self.state();
         let registrations = rows::merged_registrations(view, query.patient)?;
         let only_in = self.unit_filter(actor, &registrations)?;
@@ -109,35 +101,24 @@ impl Audit<'_> {
         Ok(page)
     }
 
-    pub(crate) fn add_names(&self, access_events: Vec<AccessEvent>) -> Result<Vec<AccessEventWithNames>, Error> {
+    /// As [`Self::access_events`], with the names of people, programs and units.
+    pub(crate) fn named_accesses(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<AccessEventWithNames>> {
+        let events = self.access_events(actor, query)?;
         let view = &**self.state();
         let certificates = certificates_by_actor(view)?;
-        let name =
-            |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| Profiles::new(self).name_of(id), Ok);
-        access_events
-            .into_iter()
-            .map(|event| {
-                let entry = &event.entry;
-                let former_names = Profiles::new(self).profile_of(entry.actor.id)?.unwrap_or_default().former_names;
-                Ok(AccessEventWithNames {
-                    name: name(entry.actor.id)?,
-                    former_name: former_name_at(&former_names, entry.at).unwrap_or_default().to_owned(),
-                    program: entry
-                        .actor
-                        .via_program
-                        .map(|through| name(through.program))
-                        .transpose()?
-                        .unwrap_or_default(),
-                    unit: entry
-                        .actor
-                        .unit
-                        .map_or(Ok(None), |unit| rows::unit(view, unit))?
-                        .map(|row| row.slug)
-                        .unwrap_or_default(),
-                    event,
-                })
+        let name = |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| self.profiles().name_of(id), Ok);
+        let add_names = |event: AccessEvent| {
+            let Actor { id, unit, via_program, .. } = event.entry.actor;
+            let former_names = self.profiles().profile_of(id)?.unwrap_or_default().former_names;
+            Ok(AccessEventWithNames {
+                name: name(id)?,
+                former_name: former_name_at(&former_names, event.entry.at).unwrap_or_default().to_owned(),
+                program: via_program.map(|through| name(through.program)).transpose()?.unwrap_or_default(),
+                unit: unit.map_or(Ok(None), |unit| rows::unit(view, unit))?.map(|row| row.slug).unwrap_or_default(),
+                event,
             })
-            .collect()
+        };
+        events.into_iter().map(add_names).collect()
     }
 }
 

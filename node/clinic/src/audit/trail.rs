@@ -1,12 +1,12 @@
 //! Reads, verifies and watches the audit trail for callers who have the right.
 
 use super::Audit;
-use crate::pipeline::{Consistency, Error, Requests};
+use crate::pipeline::{Consistency, Error, Requests, Result, is_allowed};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, verify_chain};
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::AuditStart;
-use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, ViewFault, rows};
+use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, rows};
 use std::sync::Arc;
 
 /// Limit on the entries that one call scans. A selective filter therefore ends a page early.
@@ -79,7 +79,7 @@ impl Audit<'_> {
         filter: AuditFilter,
         from_sequence: u64,
         size: usize,
-    ) -> Result<AuditPage, Error> {
+    ) -> Result<AuditPage> {
         // A caller who names no unit gets their own.
         let filter = AuditFilter { unit: filter.unit.or(actor.unit), ..filter };
         self.authorize_read(actor, Module::Audit, filter.unit, Object::Many, filter.patient).await?;
@@ -120,19 +120,12 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// `Denied`.
-    pub(crate) async fn authorize_watch(
-        &self,
-        actor: &Actor,
-        unit: Option<UnitId>,
-        modules: &[Module],
-    ) -> Result<(), Error> {
+    pub(crate) async fn authorize_watch(&self, actor: &Actor, unit: Option<UnitId>, modules: &[Module]) -> Result<()> {
         let unit = unit.or(actor.unit);
         let wanted = if modules.is_empty() { &WATCHED_MODULES } else { modules };
-        let may_see = |module: &Module| check_access(actor, *module, Action::Read, unit) == AccessDecision::Allowed;
+        let may_see = |module: &Module| is_allowed(actor, *module, Action::Read, unit);
         match wanted.first() {
-            Some(first) if !wanted.iter().any(may_see) => {
-                self.authorize_read(actor, *first, unit, Object::Many, None).await
-            }
+            Some(first) if !wanted.iter().any(may_see) => self.authorize_list(actor, *first, unit).await,
             _ => Ok(()),
         }
     }
@@ -149,8 +142,8 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// No leader answers.
-    pub(crate) async fn is_log_index_reached(&self, from_index: u64) -> Result<bool, Error> {
-        let is_there = || from_index <= self.consensus().applied_progress().index.saturating_add(1);
+    pub(crate) async fn is_log_index_reached(&self, from_index: u64) -> Result<bool> {
+        let is_there = || from_index <= self.applied_index().saturating_add(1);
         if !is_there() {
             self.wait_for_consistency(Consistency::Linearizable).await?;
         }
@@ -173,8 +166,8 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// The caller may not read the audit trail, or the state cannot be read.
-    pub(crate) async fn verify_audit_trail(&self, actor: &Actor, index: u64) -> Result<AuditChainCheck, Error> {
-        self.authorize_read(actor, Module::Audit, actor.unit, Object::Many, None).await?;
+    pub(crate) async fn verify_audit_trail(&self, actor: &Actor, index: u64) -> Result<AuditChainCheck> {
+        self.authorize_list(actor, Module::Audit, actor.unit).await?;
         let state = Arc::clone(self.state());
         let checked = plantao_node_base::work::blocking(move || verify_audit_chain(&*state, index)).await;
         Ok(checked.map_err(|_| Error::Damaged)??)
@@ -196,7 +189,7 @@ impl ChangeWatch {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub(crate) fn next_changes(&mut self, applied: u64) -> Result<Option<Vec<AuditEntry>>, Error> {
+    pub(crate) fn next_changes(&mut self, applied: u64) -> Result<Option<Vec<AuditEntry>>> {
         let page = rows::audit_entries(&**self.requests.state(), self.from, applied.saturating_add(1), WATCH_PAGE)?;
         let Some((place, _)) = page.last() else { return Ok(None) };
         self.from = AuditStart::After(*place);
@@ -212,7 +205,7 @@ impl ChangeWatch {
     }
 
     /// Reports an erasure as a change of its patient, in every unit, because a program that copies patients must erase them too.
-    fn erasure_as_change(&self, entry: AuditEntry) -> Result<Option<AuditEntry>, Error> {
+    fn erasure_as_change(&self, entry: AuditEntry) -> Result<Option<AuditEntry>> {
         let (Module::Privacy, Some(patient), 0) = (entry.module, entry.patient, entry.refusal) else { return Ok(None) };
         let is_erasure = match entry.action {
             Action::Erase => true,
@@ -234,11 +227,11 @@ impl ChangeWatch {
             && entry.action != Action::Read
             && self.unit.is_none_or(|unit| entry.unit == Some(unit))
             && (self.modules.is_empty() || self.modules.contains(&entry.module))
-            && check_access(&self.actor, entry.module, Action::Read, entry.unit) == AccessDecision::Allowed
+            && is_allowed(&self.actor, entry.module, Action::Read, entry.unit)
     }
 }
 
-fn verify_audit_chain(view: &dyn View, index: u64) -> Result<AuditChainCheck, ViewFault> {
+fn verify_audit_chain(view: &dyn View, index: u64) -> ViewResult<AuditChainCheck> {
     let mut entries = 0;
     let mut head = [0; 32];
     let mut from = AuditStart::Index(0);

@@ -4,12 +4,10 @@
 //! The audit trail is the source. The response names objects and authors; their content requires the usual, audited reads.
 
 use super::Audit;
-use crate::pipeline::Error;
-use crate::pipeline::profiles::Profiles;
 use crate::pipeline::read::sees_agenda_texts;
+use crate::pipeline::{Error, Result, is_allowed};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{Actor, ClusterTime, PatientId, Role, UnitId, View, rows};
 use plantao_text::Phrase;
@@ -49,19 +47,15 @@ impl Audit<'_> {
         actor: &Actor,
         unit: UnitId,
         since: ClusterTime,
-    ) -> Result<UnitChanges, Error> {
-        self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+    ) -> Result<UnitChanges> {
+        self.authorize_list(actor, Module::Agenda, Some(unit)).await?;
         if !sees_agenda_texts(actor, unit) {
-            self.audit_read(actor, Object::Many, None, None).await?;
-            return Err(Error::Denied);
+            return self.deny(actor, Object::Many, None).await;
         }
-        let requests = self.requests.clone();
-        let latest = plantao_node_base::work::blocking(move || last_changes(&**requests.state(), unit, since));
+        let latest = self.blocking(move |requests| last_changes(&**requests.state(), unit, since));
         let mut latest = latest.await.map_err(|_| Error::Damaged)??;
         let count = latest.len();
-        latest.retain(|(entry, _)| {
-            check_access(actor, entry.module, Action::Read, Some(unit)) == AccessDecision::Allowed
-        });
+        latest.retain(|(entry, _)| is_allowed(actor, entry.module, Action::Read, Some(unit)));
         // The mere fact that a chart has changed is sensitive.
         let is_professional = actor.via_program.is_some() && actor.role == Role::Clinician;
         for patient in latest.iter().filter_map(|(entry, _)| changed_chart(entry)).collect::<BTreeSet<_>>() {
@@ -71,7 +65,7 @@ impl Audit<'_> {
                 self.audit_read(actor, Object::Many, Some(patient), Some(0)).await?;
             }
         }
-        let authors = Profiles::new(self).author_names(latest.iter().map(|(entry, _)| entry.actor.id))?;
+        let authors = self.profiles().author_names(latest.iter().map(|(entry, _)| entry.actor.id))?;
         let hidden = u32::try_from(count - latest.len()).unwrap_or(u32::MAX);
         let changes = latest.into_iter().map(|(entry, version_before)| UnitChange {
             author: authors.get(&entry.actor.id).cloned().unwrap_or_default(),
@@ -83,7 +77,7 @@ impl Audit<'_> {
 }
 
 /// Returns each object's last change, and its version before the first change. Blocks.
-fn last_changes(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(AuditEntry, u32)>, Error> {
+fn last_changes(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(AuditEntry, u32)>> {
     let mut objects = BTreeMap::new();
     let mut before = None;
     for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {

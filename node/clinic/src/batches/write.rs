@@ -8,8 +8,8 @@ use crate::imports::{ImportDraft, Imports};
 use crate::outbox::OutboxRequests;
 use crate::pipeline::caller::CallerCredential;
 use crate::pipeline::provisional::derived_request_id;
-use crate::pipeline::write::{content_tag, new_envelope};
-use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
+use crate::pipeline::write::new_envelope;
+use crate::pipeline::{Caller, Draft, Error, RequestHeader, Result, WriteResult};
 use futures_util::future::BoxFuture;
 use plantao_node_base::work::may_block_each_poll;
 use plantao_node_rules::clinic::audit::Object;
@@ -62,7 +62,7 @@ impl Batches<'_> {
         request_bytes: &'a [u8],
         grouping: BatchGrouping,
         drafts: &'a [BatchDraft],
-    ) -> BoxFuture<'a, Result<Vec<WriteResult>, Error>> {
+    ) -> BoxFuture<'a, Result<Vec<WriteResult>>> {
         Box::pin(async move {
             let _permit = self.acquire_permit()?;
             OutboxRequests::new(self).require_majority(caller)?;
@@ -74,8 +74,7 @@ impl Batches<'_> {
                 let draft = if let BatchDraft::Write(draft) = draft { Some(draft) } else { None };
                 Calls::new(self).check_token_permits_write(caller, draft).await?;
             }
-            let tag = self
-                .with_keys(|| content_tag(self.keyring(), &actor, "WriteBatch", &caller.tagged_bytes(request_bytes)))?;
+            let tag = self.content_tag(&actor, "WriteBatch", &caller.tagged_bytes(request_bytes))?;
             let empty = Command::Batch(Batch { grouping, parts: Vec::new() });
             let mut outer = new_envelope(self.node(), header, tag, actor, empty);
             let sending = self.send_batch(&outer, grouping, drafts.iter().collect(), caller);
@@ -107,7 +106,7 @@ impl Batches<'_> {
         grouping: BatchGrouping,
         drafts: Vec<&BatchDraft>,
         caller: &Caller,
-    ) -> Result<Vec<WriteResult>, Error> {
+    ) -> Result<Vec<WriteResult>> {
         // Catch up once for all writes, instead of once for each write that names an unknown object.
         self.catch_up().await?;
         let scratch = self.scratch_forecast();
@@ -157,7 +156,7 @@ impl Batches<'_> {
         self.propose_batch(outer, Batch { grouping, parts }).await
     }
 
-    async fn encrypt_part(&self, actor: &Actor, draft: BatchDraft, caller: &Caller) -> Result<Command, Error> {
+    async fn encrypt_part(&self, actor: &Actor, draft: BatchDraft, caller: &Caller) -> Result<Command> {
         match draft {
             BatchDraft::Write(mut draft) => {
                 HiddenFields::new(self).preserve_hidden_fields(actor, caller.import, &mut draft).await?;

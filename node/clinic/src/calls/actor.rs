@@ -3,13 +3,8 @@
 use super::Calls;
 use crate::outbox::PreparedWrite;
 use crate::pipeline::caller::{Caller, CallerCredential, SecretToken};
-use crate::pipeline::error::Error;
-use crate::pipeline::node_actor;
-use crate::pipeline::node_envelope;
-use crate::pipeline::profiles::{PROFILE_PART, Profile, Profiles};
-use crate::pipeline::provisional::majority::MajorityStatus;
-use crate::pipeline::read::Consistency;
-use crate::pipeline::{Draft, ReadContext, RequestHeader, role_of};
+use crate::pipeline::profiles::{PROFILE_PART, Profile};
+use crate::pipeline::{Consistency, Draft, Error, ReadContext, RequestHeader, Result, node_actor, role_of};
 use futures_util::future::BoxFuture;
 use plantao_net::identity::{Identity, IdentityScope};
 use plantao_node_rules::clinic::people::NoteName;
@@ -28,13 +23,13 @@ impl Calls<'_> {
     ///
     /// # Errors
     /// As `Requests::wait_for_consistency` and [`Self::identify_caller`].
-    pub async fn begin_read(&self, caller: &Caller, consistency: Consistency) -> Result<ReadContext, Error> {
+    pub async fn begin_read(&self, caller: &Caller, consistency: Consistency) -> Result<ReadContext> {
         let position = self.wait_for_consistency(consistency).await?;
         Ok((self.identify_caller(caller).await?, position))
     }
 
     /// Returns the actor of a call. If the call's unit is unknown, the node catches up once, because the unit may be new.
-    pub fn identify_caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
+    pub fn identify_caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor>> {
         Box::pin(async move {
             if let Some(program) = self.calling_program(caller).await? {
                 return Ok(program.actor());
@@ -53,17 +48,16 @@ impl Calls<'_> {
                 && (requests.skips_leader() || self.consensus().status().leader.is_some())
             {
                 let profile = Profile { login: id.clone(), name: name.clone(), former_names: None };
-                let encrypted = Profiles::new(self).encrypt_with_people_key(actor.id, PROFILE_PART, &profile)?;
+                let encrypted = self.profiles().encrypt_with_people_key(actor.id, PROFILE_PART, &profile)?;
                 Box::pin(self.record_asserted_name(caller, NoteName(actor.id, encrypted))).await?;
             }
             Ok(actor)
         })
     }
 
-    async fn record_asserted_name(&self, caller: &Caller, name: NoteName) -> Result<(), Error> {
+    async fn record_asserted_name(&self, caller: &Caller, name: NoteName) -> Result<()> {
         let actor = self.this_node_actor(caller);
-        let now = self.consensus().cluster_time();
-        let envelope = node_envelope(self.node(), actor, Command::NoteName(name), now, self.entropy());
+        let envelope = self.one_time_envelope(actor, Command::NoteName(name));
         let header = RequestHeader { request_id: envelope.request_id, not_after: envelope.not_after };
         let prepared =
             PreparedWrite { header, tag: envelope.content_tag, actor, draft: Draft::Plain(envelope.command) };
@@ -73,7 +67,7 @@ impl Calls<'_> {
         }
     }
 
-    fn resolve_actor(&self, caller: &Caller) -> Result<Actor, Error> {
+    fn resolve_actor(&self, caller: &Caller) -> Result<Actor> {
         let Some(credential) = &caller.person else { return self.actor_of_identity(&caller.leaf.identity) };
         let program = ActorId::from_bytes(caller.leaf.identity.actor_id());
         let (id, role, units): (_, _, Vec<UnitId>) = match credential {
@@ -86,28 +80,18 @@ impl Calls<'_> {
             CallerCredential::Asserted { id, kind, .. } => {
                 let role = role_of(*kind)
                     .filter(|role| *role != Role::Integration && caller.leaf.marks.may_name.contains(kind));
-                (
-                    Profiles::new(self).derive_person_id("asserted", &format!("{program} {id}"))?,
-                    role.ok_or(Error::Denied)?,
-                    Vec::new(),
-                )
+                let id = self.profiles().derive_person_id("asserted", &format!("{program} {id}"))?;
+                (id, role.ok_or(Error::Denied)?, Vec::new())
             }
         };
         let unit = self.acting_unit(caller, &units)?;
-        Ok(Actor {
-            id,
-            role,
-            unit,
-            via_program: Some(ViaProgram {
-                program,
-                is_asserted: matches!(credential, CallerCredential::Asserted { .. }),
-            }),
-        })
+        let is_asserted = matches!(credential, CallerCredential::Asserted { .. });
+        Ok(Actor { id, role, unit, via_program: Some(ViaProgram { program, is_asserted }) })
     }
 
     /// Returns the unit in which a person acts: the one that the call names, else the certificate's, else the person's first.
     /// Both the certificate and the person must be allowed there. An empty `person_units` allows every unit.
-    fn acting_unit(&self, caller: &Caller, person_units: &[UnitId]) -> Result<Option<UnitId>, Error> {
+    fn acting_unit(&self, caller: &Caller, person_units: &[UnitId]) -> Result<Option<UnitId>> {
         let certificate_unit = match &caller.leaf.identity {
             Identity::Unit { unit: IdentityScope::Unit(slug), .. } => Some(self.unit_by_slug(slug.as_str())?),
             _ => None,
@@ -123,20 +107,19 @@ impl Calls<'_> {
         node_actor(&Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: self.node().get() })
     }
 
-    pub fn find_session(&self, token: &SecretToken) -> Result<(PersonRow, ExpiringSecret), Error> {
-        let is_recent_enough = MajorityStatus::new(self).data_age_ms() <= CUT_OFF_MS_MAX || self.skips_leader();
+    pub fn find_session(&self, token: &SecretToken) -> Result<(PersonRow, ExpiringSecret)> {
+        let is_recent_enough = self.majority().data_age_ms() <= CUT_OFF_MS_MAX || self.skips_leader();
         let row = rows::person(self.view(), token.person)?.filter(|row| is_recent_enough && !row.awaits_readmission());
         let now = self.time_of_day()?;
         row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)
     }
 
     /// Returns the calling program, or `None` for a call without a program's token.
-    pub async fn calling_program(&self, caller: &Caller) -> Result<Option<ProgramRow>, Error> {
+    pub async fn calling_program(&self, caller: &Caller) -> Result<Option<ProgramRow>> {
         let Some(CallerCredential::Program(token)) = &caller.person else { return Ok(None) };
         caller.check_is_web_app()?;
-        Box::pin(self.find_program_where(token.person, &|row, now| row.accepts_token(token.digest, now)))
-            .await
-            .map(Some)
+        let accepts = |row: &ProgramRow, now| row.accepts_token(token.digest, now);
+        Box::pin(self.find_program_where(token.person, &accepts)).await.map(Some)
     }
 
     /// Another node may just have confirmed the secret or issued the token, so this one catches up before it refuses.
@@ -144,7 +127,7 @@ impl Calls<'_> {
         &self,
         id: ActorId,
         accepts: &(dyn Fn(&ProgramRow, ClusterTime) -> bool + Sync),
-    ) -> Result<ProgramRow, Error> {
+    ) -> Result<ProgramRow> {
         let find = || {
             let now = self.time_of_day()?;
             program(self.view(), id)?.filter(|row| accepts(row, now)).ok_or(Error::NoSession)

@@ -4,7 +4,7 @@
 //! because how long a booking grants access to a chart is a setting of the node.
 
 use super::Calls;
-use crate::pipeline::Error;
+use crate::pipeline::Result;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::patients::MergePatients;
@@ -12,7 +12,7 @@ use plantao_node_rules::{Actor, PatientId, Role, rows};
 
 impl Calls<'_> {
     /// Refuses the merge, and audits the refusal, unless each of the two charts is accessible to this person or still empty.
-    pub(crate) async fn check_merge_grants_no_access(&self, actor: &Actor, merge: &MergePatients) -> Result<(), Error> {
+    pub(crate) async fn check_merge_grants_no_access(&self, actor: &Actor, merge: &MergePatients) -> Result<()> {
         // A person's calls begin in the role of a professional if they have it.
         if merge.undo || actor.via_program.is_none() || actor.role != Role::Clinician {
             return Ok(());
@@ -22,14 +22,13 @@ impl Calls<'_> {
         // cancelling the booking.
         for patient in [merge.main, merge.duplicate] {
             if !self.has_chart_access(actor, patient)? && !self.is_chart_empty(patient)? {
-                self.audit_read(actor, Object::Patient(patient), Some(patient), None).await?;
-                return Err(Error::Denied);
+                return self.deny(actor, Object::Patient(patient), Some(patient)).await;
             }
         }
         Ok(())
     }
 
-    fn is_chart_empty(&self, patient: PatientId) -> Result<bool, Error> {
+    fn is_chart_empty(&self, patient: PatientId) -> Result<bool> {
         let view = &**self.state();
         for id in rows::merged_registrations(view, patient)? {
             let is_empty = rows::records_of_patient(view, id, None, Order::Ascending, None, 1)?.is_empty()

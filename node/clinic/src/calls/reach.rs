@@ -2,20 +2,17 @@
 //! are registered or booked there, and a read-only token writes nothing.
 
 use super::Calls;
-use crate::pipeline::read::{collect_pages, readable_registrations};
-use crate::pipeline::{Caller, Draft, Error};
+use crate::pipeline::lists::bookings_of;
+use crate::pipeline::read::readable_registrations;
+use crate::pipeline::{Caller, Draft, Error, Result, is_allowed};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::clinic::people::programs::program;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, AppointmentRow, PAGE_ROWS_MAX};
-use plantao_node_rules::{
-    Actor, AppointmentId, ClusterTime, Command, ImageId, Interval, PatientId, UnitId, View, ViewFault, rows,
-};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::rows::PAGE_ROWS_MAX;
+use plantao_node_rules::{Actor, Command, ImageId, PatientId, UnitId, View, rows};
 use plantao_proto::fhir::ALLERGY;
-
-pub(crate) const ALL_TIMES: Interval = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
 
 /// The facts about an object that the rows give without decryption.
 #[derive(Clone, Copy)]
@@ -30,7 +27,7 @@ pub(crate) struct ObjectAccessFacts {
 impl ObjectAccessFacts {
     /// Reads the facts from an object's row. Also returns `None` for an erased patient's objects, whose rows are deleted
     /// shortly after the key.
-    pub(crate) fn read(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
+    pub(crate) fn read(view: &dyn View, object: Object) -> ViewResult<Option<Self>> {
         let facts = |module, patient, unit| Self { module, patient, unit, is_gone: false, is_allergy: false };
         let object_facts = match object {
             Object::Patient(id) => rows::patient(view, id)?
@@ -45,10 +42,8 @@ impl ObjectAccessFacts {
             }),
             Object::Consent(id) => rows::consent(view, id)?.map(|row| facts(Module::Consents, row.patient, row.unit)),
             Object::Image(id) | Object::Document(id) => rows::image(view, id)?.and_then(|row| {
-                Some(Self {
-                    is_gone: row.withdrawal.is_some(),
-                    ..facts(row.category().module(), row.patient?, row.unit)
-                })
+                let facts = facts(row.category().module(), row.patient?, row.unit);
+                Some(Self { is_gone: row.withdrawal.is_some(), ..facts })
             }),
             _ => None,
         };
@@ -60,15 +55,15 @@ impl ObjectAccessFacts {
         })
     }
 
-    pub(crate) fn is_readable_by_role(self, view: &dyn View, actor: &Actor) -> Result<bool, ViewFault> {
+    pub(crate) fn is_readable_by_role(self, view: &dyn View, actor: &Actor) -> ViewResult<bool> {
         let is_shared =
             self.is_allergy && program(view, actor.id)?.is_some_and(|row| row.grant.all_allergies == Some(true));
         let unit = actor.unit.filter(|_| is_shared).unwrap_or(self.unit);
-        Ok(check_access(actor, self.module, Action::Read, Some(unit)) == AccessDecision::Allowed)
+        Ok(is_allowed(actor, self.module, Action::Read, Some(unit)))
     }
 }
 
-pub(crate) fn reaches_patient(view: &dyn View, actor: &Actor, patient: PatientId) -> Result<bool, ViewFault> {
+pub(crate) fn reaches_patient(view: &dyn View, actor: &Actor, patient: PatientId) -> ViewResult<bool> {
     let Some(home_unit) = actor.unit else { return Ok(true) };
     for id in readable_registrations(view, patient)? {
         if rows::patient(view, id)?.is_some_and(|row| row.unit == home_unit)
@@ -81,48 +76,25 @@ pub(crate) fn reaches_patient(view: &dyn View, actor: &Actor, patient: PatientId
 }
 
 /// Whether the program may have a copy of a patient whom it no longer reaches. Only the audit trail outlasts an erasure.
-pub(crate) fn program_may_hold_patient_copy(
-    view: &dyn View,
-    actor: &Actor,
-    patient: PatientId,
-) -> Result<bool, ViewFault> {
+pub(crate) fn program_may_hold_patient_copy(view: &dyn View, actor: &Actor, patient: PatientId) -> ViewResult<bool> {
     let Some(home_unit) = actor.unit else { return Ok(true) };
-    has_audited_access(view, patient, &|entry| {
-        Ok(entry.actor.id == actor.id || (entry.action == Action::Create && entry.unit == Some(home_unit)))
-    })
-}
-
-/// Whether the audit trail has a successful, matching access to the patient.
-fn has_audited_access(
-    view: &dyn View,
-    patient: PatientId,
-    is_match: &dyn Fn(&AuditEntry) -> Result<bool, ViewFault>,
-) -> Result<bool, ViewFault> {
+    let is_match = |entry: &AuditEntry| {
+        entry.actor.id == actor.id || (entry.action == Action::Create && entry.unit == Some(home_unit))
+    };
     let mut after = None;
     loop {
         let page = rows::audit_of_patient(view, patient, after, PAGE_ROWS_MAX)?;
-        for (_, entry) in &page {
-            if entry.refusal == 0 && is_match(entry)? {
-                return Ok(true);
-            }
+        if page.iter().any(|(_, entry)| entry.refusal == 0 && is_match(entry)) {
+            return Ok(true);
         }
         let Some((last, _)) = page.last() else { return Ok(false) };
         after = Some(*last);
     }
 }
 
-pub(crate) fn bookings_of(view: &dyn View, id: PatientId) -> Result<Vec<(AppointmentId, AppointmentRow)>, ViewFault> {
-    collect_pages(
-        |after| {
-            rows::agenda_bookings(view, AgendaOwner::Patient(id), ALL_TIMES, AgendaFilter::All, after, PAGE_ROWS_MAX)
-        },
-        |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
-    )
-}
-
 impl Calls<'_> {
     /// Checks that a program's token permits a write. Other callers pass. A `None` draft is a write that no program may make.
-    pub(crate) async fn check_token_permits_write(&self, caller: &Caller, draft: Option<&Draft>) -> Result<(), Error> {
+    pub(crate) async fn check_token_permits_write(&self, caller: &Caller, draft: Option<&Draft>) -> Result<()> {
         let Some(actor) = self.writing_program_actor(caller).await? else { return Ok(()) };
         let object = match draft {
             // The rule checks the unit of a new patient.
@@ -147,13 +119,13 @@ impl Calls<'_> {
     }
 
     /// As [`Self::check_token_permits_write`], for a new file of this patient, or of a unit if `patient` is `None`.
-    pub async fn check_token_permits_upload(&self, caller: &Caller, patient: Option<PatientId>) -> Result<(), Error> {
+    pub async fn check_token_permits_upload(&self, caller: &Caller, patient: Option<PatientId>) -> Result<()> {
         let Some(actor) = self.writing_program_actor(caller).await? else { return Ok(()) };
         Box::pin(self.check_reach(&actor, Object::Patient(patient.ok_or(Error::Denied)?))).await
     }
 
     /// Returns the calling program's actor, and refuses a read-only token. Returns `None` for a call without a program's token.
-    pub async fn writing_program_actor(&self, caller: &Caller) -> Result<Option<Actor>, Error> {
+    pub async fn writing_program_actor(&self, caller: &Caller) -> Result<Option<Actor>> {
         match self.calling_program(caller).await? {
             Some(row) if row.grant.is_read_only => Err(Error::Denied),
             found => Ok(found.map(|row| row.actor())),
@@ -161,7 +133,7 @@ impl Calls<'_> {
     }
 
     /// The unit in which a program writes into a chart: its own, or else the patient's.
-    pub async fn unit_for_chart_write(&self, actor: &Actor, patient: PatientId) -> Result<UnitId, Error> {
+    pub async fn unit_for_chart_write(&self, actor: &Actor, patient: PatientId) -> Result<UnitId> {
         match actor.unit {
             Some(home_unit) => Ok(home_unit),
             None => Ok(self.existing_row(ObjectKind::Patient, |view| rows::patient(view, patient)).await?.unit),
@@ -170,26 +142,26 @@ impl Calls<'_> {
 
     /// Checks that the object is within the program's reach. A missing object passes, because its batch creates it or the rules
     /// reject the write.
-    async fn check_reach(&self, actor: &Actor, object: Object) -> Result<(), Error> {
-        let patient_and_reach = || -> Result<_, Error> {
-            let Some(facts) = ObjectAccessFacts::read(self.view(), object)? else { return Ok(None) };
-            Ok(Some((
-                facts.patient,
-                rows::is_erased(self.view(), facts.patient)? || reaches_patient(self.view(), actor, facts.patient)?,
-            )))
+    async fn check_reach(&self, actor: &Actor, object: Object) -> Result<()> {
+        let patient_and_reach = || -> Result<_> {
+            let view = self.view();
+            let Some(ObjectAccessFacts { patient, .. }) = ObjectAccessFacts::read(view, object)? else {
+                return Ok(None);
+            };
+            Ok(Some((patient, rows::is_erased(view, patient)? || reaches_patient(view, actor, patient)?)))
         };
         if actor.unit.is_none() || matches!(patient_and_reach()?, Some((_, true))) {
             return Ok(());
         }
         self.catch_up().await?;
         match patient_and_reach()? {
-            Some((patient, false)) => self.audit_read(actor, object, Some(patient), None).await.and(Err(Error::Denied)),
+            Some((patient, false)) => self.deny(actor, object, Some(patient)).await,
             _ => Ok(()),
         }
     }
 
     /// Checks that a program may download the file. Other callers always pass.
-    pub async fn check_token_permits_read(&self, caller: &Caller, file: ImageId) -> Result<(), Error> {
+    pub async fn check_token_permits_read(&self, caller: &Caller, file: ImageId) -> Result<()> {
         let Some(program) = self.calling_program(caller).await? else { return Ok(()) };
         Box::pin(self.authorize_object(&program.actor(), Object::Image(file), ObjectKind::Image)).await.map(drop)
     }
@@ -200,7 +172,7 @@ impl Calls<'_> {
         actor: &Actor,
         object: Object,
         what: ObjectKind,
-    ) -> Result<ObjectAccessFacts, Error> {
+    ) -> Result<ObjectAccessFacts> {
         let view = self.view();
         let facts = ObjectAccessFacts::read(view, object)?.ok_or(Error::NotFound(what))?;
         if facts.is_readable_by_role(view, actor)?
@@ -209,6 +181,6 @@ impl Calls<'_> {
         {
             return Ok(facts);
         }
-        self.audit_read(actor, object, Some(facts.patient), None).await.and(Err(Error::Denied))
+        self.deny(actor, object, Some(facts.patient)).await
     }
 }

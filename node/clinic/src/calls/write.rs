@@ -4,8 +4,8 @@ use super::Calls;
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::outbox::{OutboxAcceptResult, OutboxRequests, PreparedWrite};
-use crate::pipeline::write::{RequestHeader, WriteResult, content_tag, new_envelope};
-use crate::pipeline::{Caller, Draft, Error};
+use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope, rejection_as_outcome};
+use crate::pipeline::{Caller, Draft, Result};
 use futures_util::future::BoxFuture;
 use plantao_node_base::entropy::random;
 use plantao_node_rules::model::outcome::Field;
@@ -24,29 +24,26 @@ impl Calls<'_> {
         method: &'static str,
         request_bytes: &'a [u8],
         draft: Draft,
-    ) -> BoxFuture<'a, Result<WriteResult, Error>> {
+    ) -> BoxFuture<'a, Result<WriteResult>> {
         Box::pin(async move {
             let _permit = self.acquire_permit()?;
             let actor = self.identify_caller(caller).await?;
             self.check_token_permits_write(caller, Some(&draft)).await?;
             let request_bytes = caller.tagged_bytes(request_bytes);
-            let tag = self.with_keys(|| content_tag(self.keyring(), &actor, method, &request_bytes))?;
+            let tag = self.content_tag(&actor, method, &request_bytes)?;
             let prepared = PreparedWrite { header, tag, actor, draft };
             let written = if caller.accepts_provisional {
                 Box::pin(self.send_or_queue(caller, prepared)).await
             } else {
                 Calls::new(&self.without_forecast()).encrypt_and_propose(prepared, caller.import).await
             };
-            match written {
-                // Building the command found the rejection in this node's rows. The caller gets it as an ordinary outcome.
-                Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
-                other => other,
-            }
+            // Building the command may have found a rejection in this node's rows. The caller gets it as an ordinary outcome.
+            rejection_as_outcome(written)
         })
     }
 
     /// Puts the write into the outbox if the outbox takes it, and otherwise proposes it.
-    pub(crate) async fn send_or_queue(&self, caller: &Caller, prepared: PreparedWrite) -> Result<WriteResult, Error> {
+    pub(crate) async fn send_or_queue(&self, caller: &Caller, prepared: PreparedWrite) -> Result<WriteResult> {
         match OutboxRequests::new(self).queue_if_cut_off(caller, prepared).await? {
             OutboxAcceptResult::Answered(written) => Ok(written),
             OutboxAcceptResult::NotQueued(prepared) => {
@@ -59,7 +56,7 @@ impl Calls<'_> {
         &self,
         prepared: PreparedWrite,
         import: Option<ImportId>,
-    ) -> Result<WriteResult, Error> {
+    ) -> Result<WriteResult> {
         let PreparedWrite { header, tag, actor, mut draft } = prepared;
         HiddenFields::new(self).preserve_hidden_fields(&actor, import, &mut draft).await?;
         let creates_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. });
@@ -69,30 +66,20 @@ impl Calls<'_> {
         if let Command::MergePatients(merge) = &command {
             Box::pin(self.check_merge_grants_no_access(&actor, merge)).await?;
         }
-        let written =
-            self.propose(new_envelope(self.node(), header, tag, actor, command.wrap_if_import_write(import))).await?;
+        let command = command.wrap_if_import_write(import);
+        let written = self.propose(new_envelope(self.node(), header, tag, actor, command)).await?;
 
         match draft_for_resend {
             Some(draft) if is_key_outdated(&written) => {
                 self.wait_until_applied(written).await?;
-                let prepared = PreparedWrite { header, tag, actor, draft: *draft };
-                Box::pin(self.resend_after_key_rotation(prepared, import)).await
+                // The registration is encrypted again, with a key of the current epoch. The first request id keeps its rejection,
+                // so the write gets a new id. A retry by the caller comes here again, and then finds the registration.
+                let command = Box::pin(Drafts::new(self).build_command(*draft)).await?.wrap_if_import_write(import);
+                let header = RequestHeader { request_id: RequestId::from_bytes(random(self.entropy())), ..header };
+                self.propose(new_envelope(self.node(), header, tag, actor, command)).await
             }
             _ => Ok(written),
         }
-    }
-
-    /// Encrypts a registration again, with a key of the current epoch. The first request id keeps its rejection, so the write
-    /// gets a new id. A retry by the caller comes here again, and then finds the registration.
-    async fn resend_after_key_rotation(
-        &self,
-        prepared: PreparedWrite,
-        import: Option<ImportId>,
-    ) -> Result<WriteResult, Error> {
-        let PreparedWrite { header, tag, actor, draft } = prepared;
-        let command = Drafts::new(self).build_command(draft).await?.wrap_if_import_write(import);
-        let header = RequestHeader { request_id: RequestId::from_bytes(random(self.entropy())), ..header };
-        self.propose(new_envelope(self.node(), header, tag, actor, command)).await
     }
 }
 

@@ -1,15 +1,13 @@
 //! Creates, checks and decrypts the passwords of the clinic's other computers. `repositories` has their files.
 
 use super::ComputerAccounts;
-use crate::pipeline::content;
 use crate::pipeline::frames::FrameBinding;
-use crate::pipeline::{Draft, Error};
+use crate::pipeline::{Draft, Error, Result, content, is_allowed};
 use data_encoding::HEXLOWER;
 use minicbor::{Decode, Encode};
 use plantao_node_base::entropy::random;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::command::Tag;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::security::computers::{AddComputer, BackupAccount, ComputerRow, RenewAccount, rows};
@@ -57,11 +55,11 @@ impl ComputerAccounts<'_> {
     ///
     /// # Errors
     /// The actor may not see any computer's backups.
-    pub async fn list_computers(&self, actor: &Actor) -> Result<Vec<ComputerRow>, Error> {
+    pub async fn list_computers(&self, actor: &Actor) -> Result<Vec<ComputerRow>> {
         let actor = &self.actor_permitted_to(actor, Module::Backups, Action::Read)?;
-        self.authorize_read(actor, Module::Backups, actor.unit, Object::Many, None).await?;
+        self.authorize_list(actor, Module::Backups, actor.unit).await?;
         let mut all = rows::computers(self.view())?;
-        all.retain(|row| check_access(actor, Module::Backups, Action::Read, Some(row.unit)) == AccessDecision::Allowed);
+        all.retain(|row| is_allowed(actor, Module::Backups, Action::Read, Some(row.unit)));
         Ok(all)
     }
 
@@ -69,33 +67,25 @@ impl ComputerAccounts<'_> {
     ///
     /// # Errors
     /// The unit is not known, or this node has no root key.
-    pub async fn add_computer_draft(&self, new: NewComputer) -> Result<Draft, Error> {
+    pub async fn add_computer_draft(&self, new: NewComputer) -> Result<Draft> {
         let NewComputer { name, unit, quota_bytes, every_ms } = new;
         self.catch_up().await?;
         let id = ComputerId::from_bytes(random(self.entropy()));
         let account = self.new_account(unit, id, 1, self.new_password()).await?;
-        Ok(Draft::Plain(Command::AddComputer(AddComputer {
-            computer: name,
-            id,
-            unit,
-            account,
-            quota_bytes,
-            interval_ms: every_ms,
-        })))
+        let add = AddComputer { computer: name, id, unit, account, quota_bytes, interval_ms: every_ms };
+        Ok(Draft::Plain(Command::AddComputer(add)))
     }
 
     /// The command that gives a computer's account another password.
     ///
     /// # Errors
     /// This node has no root key.
-    pub async fn renew_account_draft(&self, name: String) -> Result<Draft, Error> {
+    pub async fn renew_account_draft(&self, name: String) -> Result<Draft> {
         self.catch_up().await?;
         let Some(row) = rows::computer(self.view(), &name)? else {
             // The computer is unknown. The rules reject the command, after they have checked the caller's permission.
-            return Ok(Draft::Plain(Command::RenewAccount(RenewAccount {
-                computer: name,
-                account: BackupAccount::default(),
-            })));
+            let account = BackupAccount::default();
+            return Ok(Draft::Plain(Command::RenewAccount(RenewAccount { computer: name, account })));
         };
         let restic_password = self.decrypt_secrets(&row).await?.restic_password.clone();
         let account = self.new_account(row.unit, row.id, row.account.version + 1, restic_password).await?;
@@ -106,9 +96,9 @@ impl ComputerAccounts<'_> {
     ///
     /// # Errors
     /// The account was renewed since, or this node has no root key.
-    pub async fn passwords_to_hand_over(&self, name: &str, version: u32) -> Result<ComputerSecrets, Error> {
+    pub async fn passwords_to_hand_over(&self, name: &str, version: u32) -> Result<ComputerSecrets> {
         let index = self.catch_up().await?;
-        let row = self.computer_named(name)?;
+        let row = rows::computer(self.view(), name)?.ok_or(Error::NotFound(ObjectKind::Computer))?;
         if row.account.version != version {
             return Err(Error::Rejected(Rejection::HandoverUnconfirmed, index));
         }
@@ -116,7 +106,7 @@ impl ComputerAccounts<'_> {
     }
 
     /// Records in the audit trail that a computer opens its repository.
-    pub(crate) async fn audit_repository_open(&self, computer: &ComputerRow) -> Result<(), Error> {
+    pub(crate) async fn audit_repository_open(&self, computer: &ComputerRow) -> Result<()> {
         self.audit_read(&computer.actor(), Object::Computer(computer.id), None, Some(1)).await
     }
 
@@ -129,12 +119,8 @@ impl ComputerAccounts<'_> {
         key: &DataKey,
         computer: &ComputerRow,
         frame: &Sealed,
-    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+    ) -> Result<Zeroizing<Vec<u8>>> {
         self.decrypt(key, account_frame_binding(computer.unit, &computer.id, FILE_VERSION), frame)
-    }
-
-    fn computer_named(&self, name: &str) -> Result<ComputerRow, Error> {
-        rows::computer(self.view(), name)?.ok_or(Error::NotFound(ObjectKind::Computer))
     }
 
     fn new_password(&self) -> String {
@@ -147,7 +133,7 @@ impl ComputerAccounts<'_> {
         id: ComputerId,
         version: u32,
         restic_password: String,
-    ) -> Result<BackupAccount, Error> {
+    ) -> Result<BackupAccount> {
         // The epoch is read before the key. After a rotation in between, the account is expired; its key never predates its
         // epoch.
         self.reload_keys_if_rotated()?;
@@ -159,10 +145,8 @@ impl ComputerAccounts<'_> {
         Ok(BackupAccount { version, epoch, digest: password_digest(&secrets.account_password), secrets: frame })
     }
 
-    async fn decrypt_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
+    async fn decrypt_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets> {
         let key = self.key_of_owner(KeyOwner::Unit(row.unit)).await?;
-        let opened =
-            self.decrypt(&key, account_frame_binding(row.unit, &row.id, row.account.version), &row.account.secrets)?;
-        content::decode(&opened).ok_or(Error::Damaged)
+        self.decrypt_content(&key, account_frame_binding(row.unit, &row.id, row.account.version), &row.account.secrets)
     }
 }

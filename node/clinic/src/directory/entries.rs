@@ -1,8 +1,8 @@
 //! Lists units, professionals and rooms with their decrypted names, one page at a time.
 
 use super::Directory;
-use crate::pipeline::{DirectoryContent, Error};
-use plantao_node_rules::clinic::audit::{Module, Object};
+use crate::pipeline::{DirectoryContent, Result};
+use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::rows::UnitRow;
 use plantao_node_rules::{Actor, ClusterTime, PractitionerId, RoomId, UnitId, rows};
 
@@ -24,8 +24,8 @@ impl Directory<'_> {
         actor: &Actor,
         after: Option<UnitId>,
         limit: usize,
-    ) -> Result<Vec<(UnitId, UnitRow, DirectoryContent)>, Error> {
-        self.authorize_read(actor, Module::Directory, None, Object::Many, None).await?;
+    ) -> Result<Vec<(UnitId, UnitRow, DirectoryContent)>> {
+        self.authorize_list(actor, Module::Directory, None).await?;
         let found = rows::units(&**self.state(), after, limit)?;
         let opened = found.into_iter().map(|(id, row)| {
             let content = self.decrypt_directory(id, id.as_bytes(), &row.content)?;
@@ -44,8 +44,8 @@ impl Directory<'_> {
         unit: Option<UnitId>,
         after: Option<PractitionerId>,
         limit: usize,
-    ) -> Result<Vec<UnitResource<PractitionerId>>, Error> {
-        self.authorize_read(actor, Module::Directory, unit, Object::Many, None).await?;
+    ) -> Result<Vec<UnitResource<PractitionerId>>> {
+        self.authorize_list(actor, Module::Directory, unit).await?;
         let found = rows::practitioners(&**self.state(), unit, after, limit)?;
         let opened = found.iter().map(|(id, row)| {
             let content = self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?;
@@ -64,8 +64,8 @@ impl Directory<'_> {
         unit: Option<UnitId>,
         after: Option<RoomId>,
         limit: usize,
-    ) -> Result<Vec<UnitResource<RoomId>>, Error> {
-        self.authorize_read(actor, Module::Directory, unit, Object::Many, None).await?;
+    ) -> Result<Vec<UnitResource<RoomId>>> {
+        self.authorize_list(actor, Module::Directory, unit).await?;
         let found = rows::rooms(&**self.state(), unit, after, limit)?;
         let opened = found.iter().map(|(id, row)| {
             let content = self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?;

@@ -3,41 +3,35 @@
 use super::Drafts;
 use crate::drafts::commands::EMERGENCY_VERSION;
 use crate::drafts::search_tokens::SearchTokens;
-use crate::pipeline::content;
-use crate::pipeline::content::{DemographicsContent, DirectoryContent};
-use crate::pipeline::frames::{ENCAIXE_VERSION, FrameBinding, patient_binding};
-use crate::pipeline::{Draft, Error};
-use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment, Overlap};
+use crate::pipeline::frames::{ENCAIXE_VERSION, patient_binding, unit_binding};
+use crate::pipeline::{DemographicsContent, DirectoryContent, Draft, Error, Result, content};
+use plantao_node_rules::clinic::agenda::{Book, BookingAmendment, ChangeAppointmentState, MoveAppointment, Overlap};
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
 use plantao_node_rules::clinic::patients::{AmendPatient, RegisterPatient};
 use plantao_node_rules::clinic::people::BreakGlass;
-use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
+use plantao_node_rules::clinic::records::{AddRecord, AmendRecord, WithdrawRecord};
 use plantao_node_rules::command::{Command, Sealed, Tag};
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::*;
-use plantao_node_store::crypto::{DataKey, FrameKind, FrameOwner, SearchTerm};
+use plantao_node_store::crypto::{DataKey, FrameKind, SearchTerm};
 use zeroize::Zeroizing;
 
 impl Drafts<'_> {
     /// Turns a draft into an encrypted command. Needs the root key.
-    pub(crate) async fn build_command(&self, draft: Draft) -> Result<Command, Error> {
+    pub(crate) async fn build_command(&self, draft: Draft) -> Result<Command> {
         let description = draft.description();
         match self.encrypt_draft(draft).await {
             // Return a rejection, not an error status, because clients retry on that status.
-            Err(Error::Erased) => {
-                Err(Error::Rejected(Rejection::PatientErased, self.consensus().applied_progress().index))
-            }
+            Err(Error::Erased) => Err(self.rejected(Rejection::PatientErased)),
             result => result.inspect(|command| debug_assert_eq!(command.description(), description)),
         }
     }
 
-    async fn encrypt_draft(&self, draft: Draft) -> Result<Command, Error> {
-        if self.keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
+    async fn encrypt_draft(&self, draft: Draft) -> Result<Command> {
+        self.require_root_key()?;
         Ok(match draft {
             // A merge uses no key, so hidden patients must be checked here. After the merge, a search would lose the other
             // registration behind the hidden one.
@@ -53,9 +47,8 @@ impl Drafts<'_> {
             Draft::AmendPerson(amend, name) => self.amend_person_command(amend, name).await?,
             Draft::Rename(entry, name) => self.rename_command(entry, name).await?,
             Draft::BreakGlass(patient, reason) => {
-                let key = self.existing_key(KeyOwner::Patient(patient)).await?;
-                let binding = patient_binding(patient, patient.as_bytes(), EMERGENCY_VERSION, FrameKind::Reason);
-                Command::BreakGlass(BreakGlass(patient, self.encrypt_text(&key, binding, &reason)))
+                let reason = self.encrypt_reason(patient, patient.as_bytes(), EMERGENCY_VERSION, &reason).await?;
+                Command::BreakGlass(BreakGlass(patient, reason))
             }
             Draft::Hold(patient, reason) => self.legal_hold_command(patient, &reason).await?,
             Draft::Block(mut blocking, name) => {
@@ -92,14 +85,8 @@ impl Drafts<'_> {
                 let content =
                     if document.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, &document) };
                 let overlap = self.encrypt_overlap_reason(slot.unit, id, encaixe_reason).await?;
-                Command::Book(Book {
-                    appointment: id,
-                    patient,
-                    slot,
-                    overlap,
-                    content,
-                    tokens: SearchTokens::new(self).document_tokens(&document)?,
-                })
+                let tokens = SearchTokens::new(self).document_tokens(&document)?;
+                Command::Book(Book { appointment: id, patient, slot, overlap, content, tokens })
             }
             Draft::Move { id, seen_version, slot, encaixe_reason } => {
                 let overlap = self.encrypt_overlap_reason(slot.unit, id, encaixe_reason).await?;
@@ -107,22 +94,17 @@ impl Drafts<'_> {
             }
             Draft::ChangeState { id, seen_version, state, reason } => {
                 let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
-                let binding =
-                    patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), FrameKind::Reason);
-                let reason = self.encrypt_text(&key, binding, &reason);
+                let reason =
+                    self.encrypt_reason(row.patient, id.as_bytes(), seen_version.saturating_add(1), &reason).await?;
                 Command::ChangeAppointmentState(ChangeAppointmentState { appointment: id, seen_version, state, reason })
             }
             Draft::BookingText { id, seen_version, text, kind } => {
-                let amendment = |text| clinic::agenda::BookingAmendment::Text(text, kind);
+                let amendment = |text| BookingAmendment::Text(text, kind);
                 self.amend_booking(id, seen_version, text.as_bytes(), amendment).await?
             }
             Draft::BookingDocument { id, seen_version, document } => {
-                let search_tokens = SearchTokens::new(self).document_tokens(&document)?;
-                self.amend_booking(id, seen_version, &document, |it| {
-                    clinic::agenda::BookingAmendment::Document(it, search_tokens)
-                })
-                .await?
+                let tokens = SearchTokens::new(self).document_tokens(&document)?;
+                self.amend_booking(id, seen_version, &document, |it| BookingAmendment::Document(it, tokens)).await?
             }
             Draft::Record { id, patient, unit, kind, authored_at, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient)).await?;
@@ -146,29 +128,22 @@ impl Drafts<'_> {
                 let key = self.existing_key(KeyOwner::Patient(patient)).await?;
                 let content =
                     self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, FrameKind::Consent), &document);
-                Command::GrantConsent(GrantConsent {
-                    consent: id,
-                    patient,
-                    unit,
-                    purposes,
-                    valid_from,
-                    valid_until,
-                    content,
-                })
+                let grant = GrantConsent { consent: id, patient, unit, purposes, valid_from, valid_until, content };
+                Command::GrantConsent(grant)
             }
             Draft::WithdrawFile(image, reason) => self.withdraw_file_command(image, &reason).await?,
             Draft::RevokeConsent { id, seen_version, reason } => {
                 let row = self.existing_row(ObjectKind::Consent, |view| rows::consent(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
-                let binding =
-                    patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), FrameKind::Reason);
-                Command::RevokeConsent(RevokeConsent {
-                    consent: id,
-                    seen_version,
-                    reason: self.encrypt_text(&key, binding, &reason),
-                })
+                let reason =
+                    self.encrypt_reason(row.patient, id.as_bytes(), seen_version.saturating_add(1), &reason).await?;
+                Command::RevokeConsent(RevokeConsent { consent: id, seen_version, reason })
             }
         })
+    }
+
+    async fn encrypt_reason(&self, patient: PatientId, object: &[u8; 16], version: u32, text: &str) -> Result<Sealed> {
+        let key = self.existing_key(KeyOwner::Patient(patient)).await?;
+        Ok(self.encrypt_text(&key, patient_binding(patient, object, version, FrameKind::Reason), text))
     }
 
     async fn amend_booking(
@@ -176,8 +151,8 @@ impl Drafts<'_> {
         id: AppointmentId,
         seen_version: u32,
         text: &[u8],
-        amendment: impl FnOnce(Sealed) -> clinic::agenda::BookingAmendment,
-    ) -> Result<Command, Error> {
+        amendment: impl FnOnce(Sealed) -> BookingAmendment,
+    ) -> Result<Command> {
         let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
         let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
         let binding =
@@ -193,18 +168,12 @@ impl Drafts<'_> {
         unit: UnitId,
         mut content: DemographicsContent,
         proposed_key: Option<WrappedKey>,
-    ) -> Result<Command, Error> {
+    ) -> Result<Command> {
         content.clear_empty_fields();
         let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), proposed_key)?;
-        let search_tokens = self.patient_search_tokens(&content)?;
+        let tokens = self.patient_search_tokens(&content)?;
         let content = self.encrypt_demographics(&key, id, 1, &content);
-        Ok(Command::RegisterPatient(RegisterPatient {
-            patient: id,
-            unit,
-            key: wrapped,
-            tokens: search_tokens,
-            content,
-        }))
+        Ok(Command::RegisterPatient(RegisterPatient { patient: id, unit, key: wrapped, tokens, content }))
     }
 
     async fn amend_patient_command(
@@ -213,7 +182,7 @@ impl Drafts<'_> {
         seen_version: u32,
         mut content: DemographicsContent,
         reason: String,
-    ) -> Result<Command, Error> {
+    ) -> Result<Command> {
         let key = self.existing_key(KeyOwner::Patient(id)).await?;
         if content.social_name.is_none() || content.death.is_none() {
             let seen = self.seen_version_row(seen_version, |view, version| rows::patient_version(view, id, version));
@@ -222,12 +191,12 @@ impl Drafts<'_> {
             }
         }
         content.clear_empty_fields();
-        let search_tokens = self.patient_search_tokens(&content)?;
+        let tokens = self.patient_search_tokens(&content)?;
         let version = seen_version.saturating_add(1);
         let content = self.encrypt_demographics(&key, id, version, &content);
         let binding = patient_binding(id, id.as_bytes(), version, FrameKind::Reason);
         let reason = (!reason.is_empty()).then(|| self.encrypt_text(&key, binding, &reason));
-        Ok(Command::AmendPatient(AmendPatient { patient: id, seen_version, tokens: search_tokens, content, reason }))
+        Ok(Command::AmendPatient(AmendPatient { patient: id, seen_version, tokens, content, reason }))
     }
 
     /// Encrypts the document of version `document_of` again, because each frame is bound to its version.
@@ -238,31 +207,24 @@ impl Drafts<'_> {
         reason: String,
         undo: bool,
         document_of: u32,
-    ) -> Result<Command, Error> {
+    ) -> Result<Command> {
         let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
         let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
         let binding = |version, kind| patient_binding(row.patient, id.as_bytes(), version, kind);
         let seen = self.seen_version_row(document_of, |view, version| rows::record_version(view, id, version));
         let Some(seen) = seen.await? else {
             let stale = Rejection::StaleVersion { current: row.version };
-            return Err(Error::Rejected(stale, self.consensus().applied_progress().index));
+            return Err(self.rejected(stale));
         };
         let document = self.decrypt(&key, binding(document_of, FrameKind::Record), &seen.content)?;
         let version = seen_version.saturating_add(1);
         let reason = self.encrypt_text(&key, binding(version, FrameKind::Reason), &reason);
         let content = self.encrypt(&key, binding(version, FrameKind::Record), &document);
         let authored_at = rows::former_date(self.view(), id, document_of)?;
-        Ok(Command::WithdrawRecord(clinic::records::WithdrawRecord {
-            record: id,
-            seen_version,
-            reason,
-            content,
-            undo,
-            authored_at,
-        }))
+        Ok(Command::WithdrawRecord(WithdrawRecord { record: id, seen_version, reason, content, undo, authored_at }))
     }
 
-    fn patient_search_tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
+    fn patient_search_tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>> {
         let mut search_tokens = Vec::with_capacity(1 + content.phones.len());
         // The first token is the unique one, from the CPF. Without a CPF, `NO_TOKEN` takes its place.
         search_tokens.push(if content.cpf.is_empty() {
@@ -284,15 +246,10 @@ impl Drafts<'_> {
         unit: UnitId,
         appointment: AppointmentId,
         reason: Option<String>,
-    ) -> Result<Overlap, Error> {
+    ) -> Result<Overlap> {
         let Some(reason) = reason else { return Ok(Overlap::Refuse) };
         let key = self.existing_key(KeyOwner::Unit(unit)).await?;
-        let binding = FrameBinding {
-            owner: FrameOwner::Unit(unit),
-            object: appointment.as_bytes(),
-            version: ENCAIXE_VERSION,
-            kind: FrameKind::Reason,
-        };
+        let binding = unit_binding(unit, appointment.as_bytes(), ENCAIXE_VERSION, FrameKind::Reason);
         Ok(Overlap::Encaixe { reason: self.encrypt_text(&key, binding, &reason) })
     }
 
@@ -303,18 +260,15 @@ impl Drafts<'_> {
         object: &[u8; 16],
         content: &DirectoryContent,
     ) -> Sealed {
-        let binding = FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: FrameKind::Directory };
-        self.encrypt(key, binding, &Zeroizing::new(content::encode(content)))
+        self.encrypt(
+            key,
+            unit_binding(unit, object, 1, FrameKind::Directory),
+            &Zeroizing::new(content::encode(content)),
+        )
     }
 
-    fn encrypt_demographics(
-        &self,
-        key: &DataKey,
-        id: PatientId,
-        version: u32,
-        content: &DemographicsContent,
-    ) -> Sealed {
+    fn encrypt_demographics(&self, key: &DataKey, id: PatientId, version: u32, who: &DemographicsContent) -> Sealed {
         let binding = patient_binding(id, id.as_bytes(), version, FrameKind::Demographics);
-        self.encrypt(key, binding, &Zeroizing::new(content::encode(content)))
+        self.encrypt(key, binding, &Zeroizing::new(content::encode(who)))
     }
 }

@@ -3,12 +3,12 @@
 
 use crate::pipeline::content::documents::is_chart_field_of_booking;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::{DecryptedPatient, Draft, Error, handle};
+use crate::pipeline::{DecryptedPatient, Draft, Result, handle, is_allowed};
 use plantao_import_words::columns;
 use plantao_import_words::columns::RawMembers;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::command::{Actor, Role};
-use plantao_node_rules::engine::access::{AccessDecision, RightScope, check_access, scope};
+use plantao_node_rules::engine::access::{RightScope, scope};
 use plantao_node_rules::rows::AppointmentRow;
 use plantao_node_rules::{AppointmentId, ImportId, PatientId, Rejection, rows};
 use serde_json::Value;
@@ -25,12 +25,7 @@ handle! {
 impl HiddenFields<'_> {
     /// Returns the part of a booking's current document that `actor` may read. The caller has checked the permission for the
     /// booking and audited the read.
-    pub(crate) fn visible_document(
-        &self,
-        actor: &Actor,
-        id: AppointmentId,
-        row: &AppointmentRow,
-    ) -> Result<Vec<u8>, Error> {
+    pub(crate) fn visible_document(&self, actor: &Actor, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>> {
         let mut document = self.booking_document(id, row)?;
         if is_document_author(actor, row) {
             return Ok(document);
@@ -49,7 +44,7 @@ impl HiddenFields<'_> {
         actor: &Actor,
         import: Option<ImportId>,
         draft: &mut Draft,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         if let Draft::BookingDocument { id, seen_version, document } = draft {
             self.preserve_in_booking(actor, *id, *seen_version, document).await?;
         } else if let Draft::AmendPatient { id, seen_version, content, .. } = draft
@@ -72,17 +67,16 @@ impl HiddenFields<'_> {
         object: Object,
         seen: u32,
         document: &mut Vec<u8>,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         if !hides_columns_from(actor) || seen == 0 {
             return Ok(());
         }
         let mut sent = parse_json_members(document);
-        if !sent.is_empty()
-            && columns::restore_hidden_titles(
-                &mut sent,
-                &parse_json_members(&default_if_erased(self.document_at(object, seen))?),
-            )
-        {
+        if sent.is_empty() {
+            return Ok(());
+        }
+        let stored = parse_json_members(&default_if_erased(self.document_at(object, seen))?);
+        if columns::restore_hidden_titles(&mut sent, &stored) {
             *document = encode_json_members(&sent);
         }
         Ok(())
@@ -94,7 +88,7 @@ impl HiddenFields<'_> {
         id: AppointmentId,
         seen_version: u32,
         document: &mut Vec<u8>,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         if rows::appointment(self.view(), id)?.is_none_or(|row| row.version < seen_version) {
             self.catch_up().await?;
         }
@@ -104,22 +98,20 @@ impl HiddenFields<'_> {
         let stored = default_if_erased(self.booking_document(id, &row))?;
         let (hidden, _) = split_clinical(&stored);
         if !hidden.is_empty() && !self.may_read_chart(actor, &row)? {
-            *document = merge_hidden(document, hidden).ok_or_else(|| self.denied_error())?;
+            *document = merge_hidden(document, hidden).ok_or_else(|| self.rejected(Rejection::Denied))?;
         }
         if hides_columns_from(actor) { self.preserve_hidden_columns(document, &stored) } else { Ok(()) }
     }
 
-    async fn preserve_in_registration(&self, id: PatientId, version: u32, document: &mut Vec<u8>) -> Result<(), Error> {
+    async fn preserve_in_registration(&self, id: PatientId, version: u32, document: &mut Vec<u8>) -> Result<()> {
         let seen = self.seen_version_row(version, |view, version| rows::patient_version(view, id, version)).await?;
         let Some(seen) = seen else { return Ok(()) };
-        self.preserve_hidden_columns(
-            document,
-            &default_if_erased(self.decrypt_demographics(id, version, &seen.content))?.document,
-        )
+        let stored = default_if_erased(self.decrypt_demographics(id, version, &seen.content))?;
+        self.preserve_hidden_columns(document, &stored.document)
     }
 
     /// Copies the stored hidden columns into `document`. If there are any and `document` is empty, the stored document is kept.
-    fn preserve_hidden_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<(), Error> {
+    fn preserve_hidden_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<()> {
         let (mut sent, kept) = (parse_json_members(document), parse_json_members(stored));
         if !columns::restore_hidden(&mut sent, &kept) {
             return Ok(());
@@ -129,20 +121,14 @@ impl HiddenFields<'_> {
         } else if resource_type(&sent) == resource_type(&kept) {
             encode_json_members(&sent)
         } else {
-            return Err(self.denied_error());
+            return Err(self.rejected(Rejection::Denied));
         };
         Ok(())
     }
 
     /// Whether reception would remove or change a clinical part by reverting an object from version `seen` to version `to`. A
     /// manager may do that, because somebody must be able to undo everything that a faulty program wrote.
-    pub(crate) fn reverts_hidden_fields(
-        &self,
-        actor: &Actor,
-        object: Object,
-        seen: u32,
-        to: u32,
-    ) -> Result<bool, Error> {
+    pub(crate) fn reverts_hidden_fields(&self, actor: &Actor, object: Object, seen: u32, to: u32) -> Result<bool> {
         if actor.role != Role::Reception {
             return Ok(false);
         }
@@ -156,7 +142,7 @@ impl HiddenFields<'_> {
     }
 
     /// Returns an object's document at `version`. It is empty if the object hides nothing, or the version was not kept.
-    pub(crate) fn document_at(&self, object: Object, version: u32) -> Result<Vec<u8>, Error> {
+    pub(crate) fn document_at(&self, object: Object, version: u32) -> Result<Vec<u8>> {
         let view = self.view();
         if let Object::Patient(id) = object
             && let Some(kept) = rows::patient_version(view, id, version)?
@@ -171,15 +157,11 @@ impl HiddenFields<'_> {
         Ok(Vec::new())
     }
 
-    fn denied_error(&self) -> Error {
-        Error::Rejected(Rejection::Denied, self.consensus().applied_progress().index)
-    }
-
-    fn may_read_chart(&self, actor: &Actor, row: &AppointmentRow) -> Result<bool, Error> {
+    fn may_read_chart(&self, actor: &Actor, row: &AppointmentRow) -> Result<bool> {
         if actor.via_program.is_some() && actor.role == Role::Clinician {
             return self.has_chart_access(actor, row.patient);
         }
-        Ok(check_access(actor, Module::Records, Action::Read, Some(row.slot.unit)) == AccessDecision::Allowed)
+        Ok(is_allowed(actor, Module::Records, Action::Read, Some(row.slot.unit)))
     }
 }
 
@@ -244,9 +226,8 @@ fn parse_appointment(document: &[u8]) -> Option<RawMembers> {
 fn split_clinical(document: &[u8]) -> (RawMembers, RawMembers) {
     let members = parse_appointment(document).unwrap_or_default();
     let has_chart = members.keys().any(|name| is_chart_field_of_booking(name));
-    members
-        .into_iter()
-        .partition(|(name, _)| is_chart_field_of_booking(name) || (has_chart && name == NARRATIVE_MEMBER))
+    let is_clinical = |name: &str| is_chart_field_of_booking(name) || (has_chart && name == NARRATIVE_MEMBER);
+    members.into_iter().partition(|(name, _)| is_clinical(name))
 }
 
 /// Adds the hidden members to `sent`. Returns `None` if `sent` would replace one, or is not an `Appointment` and so could not

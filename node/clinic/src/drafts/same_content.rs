@@ -3,8 +3,8 @@
 //! a harmless repetition from a correction that was ignored.
 
 use super::Drafts;
-use crate::pipeline::{DirectoryContent, Draft, Error};
-use plantao_node_rules::rows;
+use crate::pipeline::{DirectoryContent, Draft, Result};
+use plantao_node_rules::{Sealed, rows};
 use plantao_node_store::crypto::FrameKind;
 
 impl Drafts<'_> {
@@ -19,32 +19,27 @@ impl Drafts<'_> {
         })
     }
 
-    pub(crate) fn matches_stored_content(&self, draft: &Draft) -> Result<Option<bool>, Error> {
+    pub(crate) fn matches_stored_content(&self, draft: &Draft) -> Result<Option<bool>> {
         let view = self.view();
+        let is_same_entry = |unit, id: &[u8; 16], frame: &Sealed, content: &DirectoryContent| {
+            self.decrypt_directory(unit, id, frame).map(|stored| is_same_directory_entry(stored, content))
+        };
+        let is_same_document = |patient, id: &[u8; 16], version, kind, frame: &Sealed, document: &[u8]| {
+            self.decrypt_for_patient(patient, id, version, kind, frame).map(|stored| stored == document)
+        };
         Ok(match draft {
-            Draft::Unit { id, content, .. } => match rows::unit(view, *id)? {
-                Some(row) => {
-                    Some(is_same_directory_entry(self.decrypt_directory(*id, id.as_bytes(), &row.content)?, content))
-                }
-                None => None,
-            },
-            Draft::Practitioner { id, content, .. } => match rows::practitioner(view, *id)? {
-                Some(row) => Some(is_same_directory_entry(
-                    self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?,
-                    content,
-                )),
-                None => None,
-            },
-            Draft::Room { id, content, .. } => match rows::room(view, *id)? {
-                Some(row) => Some(is_same_directory_entry(
-                    self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?,
-                    content,
-                )),
-                None => None,
-            },
+            Draft::Unit { id, content, .. } => rows::unit(view, *id)?
+                .map(|row| is_same_entry(*id, id.as_bytes(), &row.content, content))
+                .transpose()?,
+            Draft::Practitioner { id, content, .. } => rows::practitioner(view, *id)?
+                .map(|row| is_same_entry(row.unit, id.as_bytes(), &row.content, content))
+                .transpose()?,
+            Draft::Room { id, content, .. } => rows::room(view, *id)?
+                .map(|row| is_same_entry(row.unit, id.as_bytes(), &row.content, content))
+                .transpose()?,
             Draft::Patient { id, content, .. } => {
                 let current = rows::patient(view, *id)?.map_or(0, |row| row.version);
-                self.matches_current_or_first(current, |version| {
+                matches_current_or_first(current, |version| {
                     let Some(row) = rows::patient_version(view, *id, version)? else { return Ok(false) };
                     let mut stored = self.decrypt_demographics(*id, version, &row.content)?;
                     // A correction by hand has no document. That is ignored only if the draft has a CPF or a birth date, because
@@ -62,32 +57,17 @@ impl Drafts<'_> {
             }
             Draft::Record { id, document, .. } => {
                 let Some(row) = rows::record(view, *id)? else { return Ok(None) };
-                self.matches_current_or_first(row.version, |version| {
+                matches_current_or_first(row.version, |version| {
                     let Some(stored) = rows::record_version(view, *id, version)? else { return Ok(false) };
-                    let stored = self.decrypt_for_patient(
-                        row.patient,
-                        id.as_bytes(),
-                        version,
-                        FrameKind::Record,
-                        &stored.content,
-                    )?;
-                    Ok(stored == *document)
+                    is_same_document(row.patient, id.as_bytes(), version, FrameKind::Record, &stored.content, document)
                 })?
             }
-            Draft::Consent { id, patient, document, .. } => match rows::consent_version(view, *id, 1)? {
-                Some(row) => Some(
-                    self.decrypt_for_patient(*patient, id.as_bytes(), 1, FrameKind::Consent, &row.content)?
-                        == *document,
-                ),
-                None => None,
-            },
-            Draft::Book { id, patient, document, .. } => match rows::appointment(view, *id)? {
-                Some(row) => Some(
-                    self.decrypt_for_patient(*patient, id.as_bytes(), 1, FrameKind::Appointment, &row.content)?
-                        == *document,
-                ),
-                None => None,
-            },
+            Draft::Consent { id, patient, document, .. } => rows::consent_version(view, *id, 1)?
+                .map(|row| is_same_document(*patient, id.as_bytes(), 1, FrameKind::Consent, &row.content, document))
+                .transpose()?,
+            Draft::Book { id, patient, document, .. } => rows::appointment(view, *id)?
+                .map(|row| is_same_document(*patient, id.as_bytes(), 1, FrameKind::Appointment, &row.content, document))
+                .transpose()?,
             Draft::AmendPatient { .. }
             | Draft::Plain(_)
             | Draft::Invite(..)
@@ -106,19 +86,11 @@ impl Drafts<'_> {
             | Draft::RevokeConsent { .. } => None,
         })
     }
+}
 
-    /// Compares the current version and then the first, because an item that was imported once and amended since is not new.
-    fn matches_current_or_first(
-        &self,
-        current: u32,
-        matches: impl Fn(u32) -> Result<bool, Error>,
-    ) -> Result<Option<bool>, Error> {
-        Ok(match current {
-            0 => None,
-            1 => Some(matches(1)?),
-            current => Some(matches(current)? || matches(1)?),
-        })
-    }
+/// Compares the current version and then the first, because an item that was imported once and amended since is not new.
+fn matches_current_or_first(current: u32, matches: impl Fn(u32) -> Result<bool>) -> Result<Option<bool>> {
+    Ok(if current == 0 { None } else { Some(matches(current)? || (current != 1 && matches(1)?)) })
 }
 
 /// Compares directory content leniently. A unit registered by hand has no document, and a source may still use a former name.

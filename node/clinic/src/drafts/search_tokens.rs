@@ -4,7 +4,7 @@
 
 use crate::pipeline::content::documents::{identifier_values, replaced_files};
 use crate::pipeline::read::readable_registrations;
-use crate::pipeline::{Error, ImageContent, handle};
+use crate::pipeline::{Error, ImageContent, Result, handle};
 use plantao_node_rules::clinic::identifiers::{IdentifierTokens, objects_with_token};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::rows::ImageRow;
@@ -23,7 +23,7 @@ handle! {
 
 impl SearchTokens<'_> {
     /// Returns a document's search tokens. A token leaves out the identifier's system, because a search may leave it out.
-    pub(crate) fn document_tokens(&self, document: &[u8]) -> Result<IdentifierTokens, Error> {
+    pub(crate) fn document_tokens(&self, document: &[u8]) -> Result<IdentifierTokens> {
         let own = identifier_values(document).map(|value| self.keyed_token(IDENTIFIER, value.as_bytes()));
         let replaced = replaced_files(document).into_iter().map(|id| self.keyed_token(REPLACES, &id));
         let tokens = own.chain(replaced).collect::<Result<Vec<_>, _>>()?;
@@ -31,7 +31,7 @@ impl SearchTokens<'_> {
     }
 
     /// The bookings and files that may have an identifier with this value.
-    pub(crate) fn find_by_identifier(&self, value: &str) -> Result<Vec<[u8; 16]>, Error> {
+    pub(crate) fn find_by_identifier(&self, value: &str) -> Result<Vec<[u8; 16]>> {
         let found = objects_with_token(self.view(), self.keyed_token(IDENTIFIER, value.as_bytes())?)?;
         if found.len() == rows::PAGE_ROWS_MAX {
             return Err(Error::Invalid { field: "identifier", why: Phrase("request-matches-too-many-records") });
@@ -40,14 +40,13 @@ impl SearchTokens<'_> {
     }
 
     /// Returns the file that replaces file `id`, if that file is in use and in the same chart.
-    pub(crate) fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>, Error> {
-        find_replacement(self.view(), &|id| self.keyed_token(REPLACES, id.as_bytes()), id, row, &|id, row| {
-            self.decrypt_file_metadata(id, row)
-        })
+    pub(crate) fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>> {
+        let token = |id: ImageId| self.keyed_token(REPLACES, id.as_bytes());
+        find_replacement(self.view(), &token, id, row, &|id, row| self.decrypt_file_metadata(id, row))
     }
 
     /// Returns the files that file `id` says it replaces. Where those are withdrawn, also returns the files that they replace.
-    pub(crate) fn files_replaced_by(&self, id: ImageId) -> Result<Vec<ImageId>, Error> {
+    pub(crate) fn files_replaced_by(&self, id: ImageId) -> Result<Vec<ImageId>> {
         let mut chain = vec![id];
         for position in 0..CHAIN_MAX {
             let Some(&file) = chain.get(position) else { break };
@@ -60,29 +59,25 @@ impl SearchTokens<'_> {
         Ok(chain.split_off(1))
     }
 
-    fn decrypt_file_metadata(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
-        self.decrypt_image_metadata(
-            &*self.data_key_of(row.owner())?.ok_or(Error::Erased)?,
-            row.owner(),
-            id,
-            &row.content,
-        )
+    fn decrypt_file_metadata(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent> {
+        let key = self.data_key_of(row.owner())?.ok_or(Error::Erased)?;
+        self.decrypt_image_metadata(&key, row.owner(), id, &row.content)
     }
 
-    fn keyed_token(&self, purpose: &str, text: &[u8]) -> Result<Tag, Error> {
+    fn keyed_token(&self, purpose: &str, text: &[u8]) -> Result<Tag> {
         self.with_keys(|| self.keyring().account_digest(purpose, text))
     }
 }
 
-type DecryptMetadata<'a> = &'a dyn Fn(ImageId, &ImageRow) -> Result<ImageContent, Error>;
+type DecryptMetadata<'a> = &'a dyn Fn(ImageId, &ImageRow) -> Result<ImageContent>;
 
 pub(crate) fn find_replacement(
     view: &dyn View,
-    token: &dyn Fn(ImageId) -> Result<Tag, Error>,
+    token: &dyn Fn(ImageId) -> Result<Tag>,
     id: ImageId,
     row: &ImageRow,
     decrypt: DecryptMetadata<'_>,
-) -> Result<Option<ImageId>, Error> {
+) -> Result<Option<ImageId>> {
     let mut replaced = vec![id];
     for _ in 0..CHAIN_MAX {
         let Some(former) = replaced.pop() else { break };

@@ -1,18 +1,17 @@
 //! Access checks and audit entries for images and documents. `uploads` and `read` handle their bytes.
 
 use super::Files;
-use crate::pipeline::Error;
-use crate::pipeline::read::readable_registrations;
+use crate::pipeline::read::{page_across_registrations, readable_registrations};
 use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope};
+use crate::pipeline::{Error, Result, is_allowed};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::images::FileCategory;
 use plantao_node_rules::command::{Command, Envelope};
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{ImageCursor, ImageRow, UploadRow};
-use plantao_node_rules::security::dpo::CopyRequestRow;
-use plantao_node_rules::security::dpo::privacy_case;
+use plantao_node_rules::security::dpo::{CopyRequestRow, privacy_case};
 use plantao_node_rules::{rows, *};
 
 impl Files<'_> {
@@ -27,9 +26,8 @@ impl Files<'_> {
         method: &'static str,
         request_bytes: &[u8],
         command: Command,
-    ) -> Result<Envelope, Error> {
-        let content_tag =
-            self.with_keys(|| crate::pipeline::write::content_tag(self.keyring(), &actor, method, request_bytes))?;
+    ) -> Result<Envelope> {
+        let content_tag = self.content_tag(&actor, method, request_bytes)?;
         Ok(new_envelope(self.node(), header, content_tag, actor, command))
     }
 
@@ -37,7 +35,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub(crate) async fn propose_request(&self, envelope: Envelope) -> Result<WriteResult, Error> {
+    pub(crate) async fn propose_request(&self, envelope: Envelope) -> Result<WriteResult> {
         let _permit = self.acquire_permit()?;
         self.propose(envelope).await
     }
@@ -46,7 +44,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) fn dry_run(&self, envelope: &Envelope) -> Result<ApplyOutput, ViewFault> {
+    pub(crate) fn dry_run(&self, envelope: &Envelope) -> ViewResult<ApplyOutput> {
         let envelope = Envelope { proposed_at: self.consensus().cluster_time(), ..envelope.clone() };
         let last = self.state().meta().applied.unwrap_or_default();
         apply(self.view(), LogId { term: last.term, index: last.index + 1 }, &envelope)
@@ -56,15 +54,12 @@ impl Files<'_> {
     ///
     /// # Errors
     /// `Denied`.
-    pub(crate) async fn authorize_upload(&self, actor: &Actor, action: Action, row: &UploadRow) -> Result<(), Error> {
+    pub(crate) async fn authorize_upload(&self, actor: &Actor, action: Action, row: &UploadRow) -> Result<()> {
         let actor = &self.actor_permitted_to(actor, row.category().module(), action)?;
-        match check_access(actor, row.category().module(), action, Some(row.unit)) {
-            AccessDecision::Allowed => Ok(()),
-            AccessDecision::Denied => {
-                self.audit_read(actor, row.category().audit_object(row.image), row.patient, None).await?;
-                Err(Error::Denied)
-            }
+        if is_allowed(actor, row.category().module(), action, Some(row.unit)) {
+            return Ok(());
         }
+        self.deny(actor, row.category().audit_object(row.image), row.patient).await
     }
 
     /// Checks that the caller may read an image, without decrypting it or auditing a read. Returns its row, and the reason if the
@@ -76,7 +71,7 @@ impl Files<'_> {
         &self,
         actor: &Actor,
         id: ImageId,
-    ) -> Result<(ImageRow, Option<Rejection>), Error> {
+    ) -> Result<(ImageRow, Option<Rejection>)> {
         let row = rows::image(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.unit);
         let patient = row.as_ref().and_then(|row| row.patient);
@@ -97,7 +92,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// The audit entry cannot be written.
-    pub(crate) async fn audit_image_read(&self, actor: &Actor, id: ImageId, row: &ImageRow) -> Result<(), Error> {
+    pub(crate) async fn audit_image_read(&self, actor: &Actor, id: ImageId, row: &ImageRow) -> Result<()> {
         self.audit_read(actor, row.category().audit_object(id), row.patient, Some(1)).await
     }
 
@@ -112,48 +107,32 @@ impl Files<'_> {
         order: Order,
         after: Option<ImageCursor>,
         limit: usize,
-    ) -> Result<Vec<(ImageId, ImageRow)>, Error> {
+    ) -> Result<Vec<(ImageId, ImageRow)>> {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.authorize_read(actor, Module::Images, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(patient)?;
         let list = |id| rows::images_of_patient(self.view(), id, None, order, after, limit);
-        Ok(crate::pipeline::read::page_across_registrations(self.view(), patient, order, limit, list, |(id, row)| {
-            (row.taken_at, *id)
-        })?)
+        Ok(page_across_registrations(self.view(), patient, order, limit, list, |(id, row)| (row.taken_at, *id))?)
     }
 
     /// Returns a file's row for a patient's copy of their data. Withdrawn files are not part of that copy.
-    pub(crate) async fn file_for_patient_copy(
-        &self,
-        actor: &Actor,
-        number: u32,
-        id: ImageId,
-    ) -> Result<ImageRow, Error> {
+    pub(crate) async fn file_for_patient_copy(&self, actor: &Actor, number: u32, id: ImageId) -> Result<ImageRow> {
         let (actor, people) = self.authorize_patient_copy(actor, number).await?;
         let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
         if row.withdrawal.is_some() || row.patient.is_none_or(|patient| !people.contains(&patient)) {
-            self.audit_read(&actor, row.category().audit_object(id), row.patient, None).await?;
-            return Err(Error::Denied);
+            return self.deny(&actor, row.category().audit_object(id), row.patient).await;
         }
         Ok(row)
     }
 
     /// Returns the actor as a clinician, and the registrations to which the request grants access. A refusal is audited.
-    pub(crate) async fn authorize_patient_copy(
-        &self,
-        actor: &Actor,
-        number: u32,
-    ) -> Result<(Actor, Vec<PatientId>), Error> {
+    pub(crate) async fn authorize_patient_copy(&self, actor: &Actor, number: u32) -> Result<(Actor, Vec<PatientId>)> {
         let actor = self.actor_in_role(actor, |role| role == Role::Clinician)?;
         let row = privacy_case::<CopyRequestRow>(self.view(), number)?;
-        let Some(patient) = row
-            .as_ref()
-            .filter(|row| row.permits_export(&actor, self.consensus().cluster_time()))
-            .map(|row| row.request.patient)
-        else {
-            self.audit_read(&actor, Object::Many, row.map(|row| row.request.patient), None).await?;
-            return Err(Error::Denied);
+        let permitting = row.as_ref().filter(|row| row.permits_export(&actor, self.consensus().cluster_time()));
+        let Some(patient) = permitting.map(|row| row.request.patient) else {
+            return self.deny(&actor, Object::Many, row.map(|row| row.request.patient)).await;
         };
         self.check_not_erased(patient)?;
         Ok((actor, readable_registrations(self.view(), patient)?))

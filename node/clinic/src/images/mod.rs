@@ -31,7 +31,7 @@ pub use chunks::local::LocalChunks;
 pub use chunks::peers::{ChunkPeers, PeerError};
 pub use chunks::registration::DirectoryRegistration;
 pub use chunks::upload_notes::{UploadChunkNote, UploadNotes};
-pub use error::{Error, ErrorClass};
+pub use error::{Error, ErrorClass, Result};
 pub use provisional::{FileChunk, OutboxUploadProgress, deliver_files};
 pub use read::{ImageReader, ImageVariant};
 pub use uploads::single_call::ProposedUploadOpening;
@@ -49,8 +49,8 @@ use plantao_node_store::chunks::thumbnail::Thumbnailer;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use tokio::sync::Semaphore;
-use tokio::time::sleep;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{sleep, timeout};
 use uploads::session::UploadSession;
 
 /// Limit on upload sessions in memory. Each takes about 100 KiB, plus its chunks in flight.
@@ -61,6 +61,8 @@ const INTAKES_MAX: usize = 12;
 const READERS_MAX: usize = 16;
 /// An upload's session is dropped after this idle time. Its intent and its chunks stay.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(10 * 60);
+/// How long an upload, a read or a verification waits for its turn.
+const PERMIT_TIMEOUT: Duration = Duration::from_secs(10);
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The components that [`Images`] uses.
@@ -148,7 +150,7 @@ impl Images {
 
     /// Inserts a session, or returns the upload's existing session. At the limit, a session whose image is already committed is
     /// evicted, because repair can make its remaining copies.
-    fn insert_session(&self, session: Arc<UploadSession>) -> Result<(Arc<UploadSession>, bool), Error> {
+    fn insert_session(&self, session: Arc<UploadSession>) -> Result<(Arc<UploadSession>, bool)> {
         let mut sessions = self.sessions();
         if let Some(first) = sessions.get(&session.upload).filter(|first| !first.stop.is_cancelled()) {
             return Ok((Arc::clone(first), false));
@@ -192,6 +194,13 @@ impl Images {
             sleep(SWEEP_INTERVAL).await;
         }
     }
+}
+
+async fn wait_for_permit(permits: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit> {
+    let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, Arc::clone(permits).acquire_owned()).await else {
+        return Err(Error::Busy);
+    };
+    Ok(permit)
 }
 
 /// Converts a media type to the chunk store's content type.

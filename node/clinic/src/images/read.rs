@@ -2,12 +2,11 @@
 //! each a little after the previous one. It verifies every chunk against its id and decrypts it before passing it on. A
 //! missing or bad local copy is replaced with the bytes from another node.
 
-use super::error::Error;
-use super::{Files, Images, content_type};
-use crate::metrics;
+use super::error::{Error, Result};
+use super::{Files, Images, content_type, wait_for_permit};
 use crate::outbox::{FileParts, OutboxRequests};
-use crate::pipeline;
 use crate::pipeline::ImageContent;
+use crate::{metrics, pipeline};
 use bytes::Bytes;
 use futures_util::stream::{self, FuturesUnordered, Stream, StreamExt, TryStreamExt};
 use plantao_node_base::work;
@@ -21,14 +20,13 @@ use plantao_text::Phrase;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, timeout_at};
 
 /// After this long without a response, the read also asks the next node.
 const HEDGE_AFTER: Duration = Duration::from_millis(400);
 /// How long all nodes together may take for one chunk.
 const CHUNK_TIME_MAX: Duration = Duration::from_secs(30);
-/// How long a read waits for its turn.
-const PERMIT_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// Chunks that are fetched ahead.
 const PREFETCH_CHUNKS: usize = 4;
 /// Size of one response message. It is small enough to stay in a core's cache while it is encrypted, framed and sent.
@@ -85,10 +83,8 @@ pub(super) struct AuthorizedImage {
 
 impl Images {
     /// Checks permissions and consent, and returns the image's row and key.
-    pub(super) async fn authorize_read(&self, actor: &Actor, id: ImageId) -> Result<AuthorizedImage, Error> {
-        if self.requests().keyring().is_sealed() {
-            return Err(pipeline::Error::Sealed.into());
-        }
+    pub(super) async fn authorize_read(&self, actor: &Actor, id: ImageId) -> Result<AuthorizedImage> {
+        self.requests().require_root_key()?;
         let (row, blocked) = Files::new(self.requests()).authorize_image_read(actor, id).await?;
         if let Some(rejection) = blocked {
             return Err(Error::Blocked(rejection));
@@ -97,18 +93,16 @@ impl Images {
         Ok(AuthorizedImage { row, key })
     }
 
-    pub(super) fn decrypt_metadata(&self, id: ImageId, authorized: &AuthorizedImage) -> Result<ImageContent, Error> {
+    pub(super) fn decrypt_metadata(&self, id: ImageId, authorized: &AuthorizedImage) -> Result<ImageContent> {
         let AuthorizedImage { row, key } = authorized;
-        let mut content = self.requests().decrypt_image_metadata(key, row.owner(), id, &row.content)?;
-        content.sha256 = self.requests().decrypt_image_digests(key, id, row)?.sha256;
-        Ok(content)
+        Ok(self.requests().decrypt_file_details(key, id, row)?)
     }
 
     /// Returns an image's metadata, after recording the read in the audit trail.
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn read_metadata(&self, actor: &Actor, id: ImageId) -> Result<(ImageRow, ImageContent), Error> {
+    pub async fn read_metadata(&self, actor: &Actor, id: ImageId) -> Result<(ImageRow, ImageContent)> {
         let authorized = self.authorize_read(actor, id).await?;
         Files::new(self.requests()).audit_image_read(actor, id, &authorized.row).await?;
         let content = self.decrypt_metadata(id, &authorized)?;
@@ -126,7 +120,7 @@ impl Images {
         variant: ImageVariant,
         offset: u64,
         length: u64,
-    ) -> Result<ImageReader, Error> {
+    ) -> Result<ImageReader> {
         self.begin_read(actor, id, self.authorize_read(actor, id).await?, variant, (offset, length)).await
     }
 
@@ -140,7 +134,7 @@ impl Images {
         id: ImageId,
         number: u32,
         range: (u64, u64),
-    ) -> Result<ImageReader, Error> {
+    ) -> Result<ImageReader> {
         let row = Files::new(self.requests()).file_for_patient_copy(actor, number, id).await?;
         let key = self.requests().key_of_owner(row.owner()).await?;
         self.begin_read(actor, id, AuthorizedImage { row, key }, ImageVariant::Original, range).await
@@ -153,9 +147,8 @@ impl Images {
         authorized: AuthorizedImage,
         variant: ImageVariant,
         (offset, length): (u64, u64),
-    ) -> Result<ImageReader, Error> {
-        let waiting = Arc::clone(&self.shared.readers).acquire_owned();
-        let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
+    ) -> Result<ImageReader> {
+        let permit = wait_for_permit(&self.shared.readers).await?;
         let row = &authorized.row;
         let (source, bytes) = if row.is_in_outbox() {
             self.locate_in_outbox(id, variant)?
@@ -181,19 +174,8 @@ impl Images {
             if variant == ImageVariant::Original { content_type(row.media_type) } else { ContentType::Jpeg };
         let length = end - offset;
         let images = self.clone();
-        Ok(ImageReader {
-            row: authorized.row,
-            content,
-            content_type,
-            bytes,
-            offset,
-            length,
-            images,
-            source,
-            slices,
-            first,
-            permit,
-        })
+        let row = authorized.row;
+        Ok(ImageReader { row, content, content_type, bytes, offset, length, images, source, slices, first, permit })
     }
 
     /// Locates a variant in the chunk stores, and returns its size too.
@@ -201,7 +183,7 @@ impl Images {
         &self,
         AuthorizedImage { row, key }: &AuthorizedImage,
         variant: ImageVariant,
-    ) -> Result<(ChunkLocation, u64), Error> {
+    ) -> Result<(ChunkLocation, u64)> {
         let (chunks, bytes) = match variant {
             ImageVariant::Original => (self.manifest_chunks(row)?, row.bytes),
             ImageVariant::Thumbnail => {
@@ -215,7 +197,7 @@ impl Images {
     }
 
     /// Locates a variant in the outbox. If the file was delivered a moment ago, the client's retry finds it in the chunk stores.
-    fn locate_in_outbox(&self, id: ImageId, variant: ImageVariant) -> Result<(ChunkLocation, u64), Error> {
+    fn locate_in_outbox(&self, id: ImageId, variant: ImageVariant) -> Result<(ChunkLocation, u64)> {
         let waiting = OutboxRequests::new(self.requests()).waiting_file(id).ok_or(Error::NoCopy)?;
         let file = waiting.entry.file().ok_or(Error::NoCopy)?;
         let (first, bytes) = match variant {
@@ -225,16 +207,11 @@ impl Images {
         Ok((ChunkLocation::Outbox { parts: FileParts::of_entry(&waiting.entry, file), first }, bytes))
     }
 
-    async fn read_chunk_from(&self, source: &ChunkLocation, row: &ImageRow, chunk: u32) -> Result<Bytes, Error> {
+    async fn read_chunk_from(&self, source: &ChunkLocation, row: &ImageRow, chunk: u32) -> Result<Bytes> {
         match source {
             ChunkLocation::Stores { key, chunks, holders } => {
-                self.fetch_and_decrypt(
-                    row.owner(),
-                    key,
-                    *chunks.get(chunk as usize).ok_or(pipeline::Error::Damaged)?,
-                    holders,
-                )
-                .await
+                let id = *chunks.get(chunk as usize).ok_or(pipeline::Error::Damaged)?;
+                self.fetch_and_decrypt(row.owner(), key, id, holders).await
             }
             ChunkLocation::Outbox { parts, first } => {
                 Ok(OutboxRequests::new(self.requests()).read_part(parts, first + chunk).await?)
@@ -243,20 +220,20 @@ impl Images {
     }
 
     /// The chunks of an image in order, without the thumbnail.
-    pub(super) fn manifest_chunks(&self, row: &ImageRow) -> Result<Vec<ChunkId>, Error> {
+    pub(super) fn manifest_chunks(&self, row: &ImageRow) -> Result<Vec<ChunkId>> {
         let parts = rows::parts(&**self.requests().state(), row.upload, None, PAGE_ROWS_MAX)?;
         let chunks = parts.into_iter().filter(|(part, _)| *part != PART_OF_THUMBNAIL);
         Ok(chunks.flat_map(|(_, part)| part.chunks).map(|entry| entry.chunk).collect())
     }
 
     /// Returns the upload that created an image.
-    pub(super) fn upload_of(&self, row: &ImageRow) -> Result<UploadRow, Error> {
+    pub(super) fn upload_of(&self, row: &ImageRow) -> Result<UploadRow> {
         let upload = rows::upload(&**self.requests().state(), row.upload)?;
         Ok(upload.ok_or(pipeline::Error::Damaged)?)
     }
 
     /// The nodes that may have a copy, the likeliest and nearest first.
-    pub(super) fn holders_of(&self, row: &ImageRow) -> Result<Vec<NodeId>, Error> {
+    pub(super) fn holders_of(&self, row: &ImageRow) -> Result<Vec<NodeId>> {
         let holders = ChunkHolders::read(&**self.requests().state())?;
         let copies = CopyCounts::read_for(&**self.requests().state(), &holders, row.upload)?;
         let mut nodes: Vec<NodeId> = copies.nodes.into_iter().collect();
@@ -290,7 +267,7 @@ impl Images {
     ///
     /// # Errors
     /// No node returned a good copy in time.
-    pub(super) async fn fetch_chunk(&self, id: ChunkId, holders: &[NodeId]) -> Result<Bytes, Error> {
+    pub(super) async fn fetch_chunk(&self, id: ChunkId, holders: &[NodeId]) -> Result<Bytes> {
         if holders.contains(&self.node())
             && let Ok(Some(bytes)) = self.chunks().get(id).await
         {
@@ -325,7 +302,7 @@ impl Images {
     }
 
     /// Fetches a chunk from another node. If this node should hold the chunk, it also stores it again.
-    async fn fetch_and_heal(&self, id: ChunkId, holders: &[NodeId], is_held_here: bool) -> Result<Bytes, Error> {
+    async fn fetch_and_heal(&self, id: ChunkId, holders: &[NodeId], is_held_here: bool) -> Result<Bytes> {
         let others: Vec<NodeId> = holders.iter().copied().filter(|node| *node != self.node()).collect();
         let bytes = self.fetch_chunk(id, &others).await?;
         if is_held_here {
@@ -347,17 +324,13 @@ impl Images {
         key: &Arc<DataKey>,
         id: ChunkId,
         holders: &[NodeId],
-    ) -> Result<Bytes, Error> {
+    ) -> Result<Bytes> {
         let cluster = self.requests().keyring().cluster();
         let key = Arc::clone(key);
         let opening = move |frame: Vec<u8>| decrypt_chunk(cluster, owner, &key, frame);
         let is_held_here = holders.contains(&self.node());
-        let here = if is_held_here {
-            let opening = opening.clone();
-            self.chunks().get_and_map(id, opening).await.ok().flatten()
-        } else {
-            None
-        };
+        let here =
+            if is_held_here { self.chunks().get_and_map(id, opening.clone()).await.ok().flatten() } else { None };
         let authorized = match here {
             Some(authorized) => authorized,
             None => {
@@ -371,7 +344,7 @@ impl Images {
 
 impl ImageReader {
     /// Streams the bytes in order, in pieces of at most 128 KiB. An error ends the stream.
-    pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, Error>> + Send + 'static {
+    pub fn into_stream(self) -> impl Stream<Item = Result<Bytes>> + Send + 'static {
         let Self { row, images, source, slices, first, permit, .. } = self;
         let shared = Arc::new((images, source, row));
         let mut first = Some(first);
@@ -394,7 +367,7 @@ impl ImageReader {
                 }
             })
             .buffered(PREFETCH_CHUNKS)
-            .map(move |piece: Result<Bytes, Error>| {
+            .map(move |piece: Result<Bytes>| {
                 // The stream holds the permit until it is dropped.
                 let _ = &permit;
                 piece

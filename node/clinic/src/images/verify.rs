@@ -1,10 +1,9 @@
 //! Verifies an image and each of its copies. This node reads the whole image and compares its SHA-256. Every holder
 //! must then prove each chunk with a fresh nonce (`chunks::challenge`).
 
-use super::chunks::peers;
-use super::error::Error;
+use super::error::Result;
 use super::read::AuthorizedImage;
-use super::{Files, Images};
+use super::{Files, Images, wait_for_permit};
 use crate::pipeline::ImageContent;
 use bytes::Bytes;
 use plantao_node_base::entropy::random;
@@ -15,11 +14,6 @@ use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX, Possessi
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
-use tokio::time::timeout;
-
-/// How long a verification waits for its turn.
-const PERMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// One node's copy of an image, including the thumbnail.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -60,10 +54,9 @@ impl Images {
     ///
     /// # Errors
     /// See [`Error`]. A chunk that no node returns is not an error, but sets `is_intact` to `false`.
-    pub async fn verify_image(&self, actor: &Actor, id: ImageId) -> Result<ImageVerification, Error> {
+    pub async fn verify_image(&self, actor: &Actor, id: ImageId) -> Result<ImageVerification> {
         let authorized = self.authorize_read(actor, id).await?;
-        let waiting = Arc::clone(&self.shared.readers).acquire_owned();
-        let Ok(Ok(_permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
+        let _permit = wait_for_permit(&self.shared.readers).await?;
         Files::new(self.requests()).audit_image_read(actor, id, &authorized.row).await?;
         let content = self.decrypt_metadata(id, &authorized)?;
         let mut copies = self.expected_copies(&authorized.row)?;
@@ -71,7 +64,7 @@ impl Images {
         Ok(ImageVerification { row: authorized.row, content, is_intact, copies })
     }
 
-    fn expected_copies(&self, row: &ImageRow) -> Result<Vec<CopyReport>, Error> {
+    fn expected_copies(&self, row: &ImageRow) -> Result<Vec<CopyReport>> {
         let view = &**self.requests().state();
         let holders = ChunkHolders::read(view)?;
         let with_receipts = CopyCounts::read_for(view, &holders, row.upload)?.nodes;
@@ -100,7 +93,7 @@ impl Images {
         authorized: &AuthorizedImage,
         content: &ImageContent,
         copies: &mut [CopyReport],
-    ) -> Result<bool, Error> {
+    ) -> Result<bool> {
         let nonce: [u8; 32] = random(&*self.shared.parts.entropy);
         let holders = self.holders_of(&authorized.row)?;
         let original = self.manifest_chunks(&authorized.row)?;
@@ -151,15 +144,12 @@ impl Images {
         copies: &[CopyReport],
     ) -> Vec<Vec<PossessionAnswer>> {
         let challenges = copies.iter().map(|copy| async move {
-            let answers: Result<Vec<PossessionAnswer>, Option<peers::PeerError>> = if copy.node == self.node() {
-                match self.chunks().store() {
-                    Some(store) => challenge::answer_challenge(store, *nonce, ids.to_vec()).await.map_err(|_| None),
-                    None => Ok(vec![PossessionAnswer::None; ids.len()]),
-                }
-            } else {
-                self.peers().challenge(copy.node, nonce, ids).await.map_err(Some)
+            let answers = match self.chunks().store() {
+                _ if copy.node != self.node() => self.peers().challenge(copy.node, nonce, ids).await.ok(),
+                Some(store) => challenge::answer_challenge(store, *nonce, ids.to_vec()).await.ok(),
+                None => Some(vec![PossessionAnswer::None; ids.len()]),
             };
-            answers.unwrap_or_else(|_| vec![PossessionAnswer::ReadFailed; ids.len()])
+            answers.unwrap_or_else(|| vec![PossessionAnswer::ReadFailed; ids.len()])
         });
         futures_util::future::join_all(challenges).await
     }

@@ -5,7 +5,8 @@ use super::{ActorPerRole, Imports, ItemKind};
 use crate::drafts::hidden_fields::{HiddenFields, hide_columns};
 use crate::patients::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::{DemographicsContent, Error, Requests};
+use crate::pipeline::lists::ALL_TIMES;
+use crate::pipeline::{DemographicsContent, Error, Requests, Result};
 use plantao_import_words::columns::booking_details;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda;
@@ -121,11 +122,9 @@ impl Imports<'_> {
         actor: &Actor,
         source: String,
         queries: Vec<ItemQuery>,
-    ) -> Result<SourceComparison, Error> {
+    ) -> Result<SourceComparison> {
         let _permit = self.acquire_permit()?;
-        if self.keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
+        self.require_root_key()?;
         let rights = self.actors_by_role(actor)?;
         let comparer =
             ItemComparer { requests: self.without_forecast(), actor: *actor, rights: rights.clone(), source };
@@ -151,32 +150,24 @@ impl ItemComparer {
         self.requests.view()
     }
 
-    fn compare_item(&self, query: &ItemQuery) -> Result<ItemComparison, Error> {
+    fn compare_item(&self, query: &ItemQuery) -> Result<ItemComparison> {
         let denied = ItemComparison { is_denied: true, ..ItemComparison::default() };
         let (id, may) = (query.id, |module, unit| self.rights.has_permission(module, Action::Create, unit));
-        let (module, subject, unit) = match &query.wanted {
-            ItemToCompare::Patient { .. } => {
-                (Module::Patients, ImportSubject::Patient(PatientId::from_bytes(id)), query.unit)
-            }
-            ItemToCompare::Record { .. } => {
-                (Module::Records, ImportSubject::Record(RecordId::from_bytes(id)), query.unit)
-            }
-            ItemToCompare::Consent => (Module::Consents, ImportSubject::Consent(ConsentId::from_bytes(id)), query.unit),
-            ItemToCompare::Booking(booking) => {
-                (Module::Agenda, ImportSubject::Booking(AppointmentId::from_bytes(id)), Some(booking.slot.unit))
-            }
-            ItemToCompare::Block { .. } => {
-                (Module::Agenda, ImportSubject::Block(AppointmentId::from_bytes(id)), query.unit)
-            }
-            ItemToCompare::File(ItemKind::Image) => {
-                (Module::Images, ImportSubject::File(ImageId::from_bytes(id)), query.unit)
-            }
-            ItemToCompare::File(_) => (Module::Documents, ImportSubject::File(ImageId::from_bytes(id)), query.unit),
+        let (mut module, subject) = match &query.wanted {
+            ItemToCompare::Patient { .. } => (Module::Patients, ImportSubject::Patient(PatientId::from_bytes(id))),
+            ItemToCompare::Record { .. } => (Module::Records, ImportSubject::Record(RecordId::from_bytes(id))),
+            ItemToCompare::Consent => (Module::Consents, ImportSubject::Consent(ConsentId::from_bytes(id))),
+            ItemToCompare::Booking(_) => (Module::Agenda, ImportSubject::Booking(AppointmentId::from_bytes(id))),
+            ItemToCompare::Block { .. } => (Module::Agenda, ImportSubject::Block(AppointmentId::from_bytes(id))),
+            ItemToCompare::File(ItemKind::Image) => (Module::Images, ImportSubject::File(ImageId::from_bytes(id))),
+            ItemToCompare::File(_) => (Module::Documents, ImportSubject::File(ImageId::from_bytes(id))),
             ItemToCompare::Objection if may(Module::Consents, query.unit) => {
                 return self.compare_photo_objection(PatientId::from_bytes(id));
             }
             ItemToCompare::Objection => return Ok(denied),
         };
+        let unit =
+            if let ItemToCompare::Booking(booking) = &query.wanted { Some(booking.slot.unit) } else { query.unit };
         if !may(module, unit) {
             return Ok(denied);
         }
@@ -197,7 +188,7 @@ impl ItemComparer {
             finding.patient = if let ItemToCompare::Record { patient, .. } = query.wanted { patient } else { None };
             return Ok(finding);
         }
-        let mut module = module;
+
         match (subject, &query.wanted) {
             (ImportSubject::Patient(id), ItemToCompare::Patient { cpf, phone, name, birth_date }) => {
                 finding.has_phone = default_if_erased(self.has_phone(id, now.version, phone))?;
@@ -249,7 +240,7 @@ impl ItemComparer {
         &self,
         subject: ImportSubject,
         wanted: &ItemToCompare,
-    ) -> Result<(ImportSubject, VersionAndMark), Error> {
+    ) -> Result<(ImportSubject, VersionAndMark)> {
         let read = |view: &dyn View| {
             let subject = current_import_subject(view, subject)?;
             let now = match (subject, wanted) {
@@ -265,11 +256,11 @@ impl ItemComparer {
         found
     }
 
-    fn is_from_this_source(&self, version_and_mark: &VersionAndMark) -> Result<bool, Error> {
+    fn is_from_this_source(&self, version_and_mark: &VersionAndMark) -> Result<bool> {
         Ok(version_and_mark.mark.source(self.view())?.is_some_and(|source| source == self.source))
     }
 
-    fn compare_photo_objection(&self, patient: PatientId) -> Result<ItemComparison, Error> {
+    fn compare_photo_objection(&self, patient: PatientId) -> Result<ItemComparison> {
         let exists = clinic::images::import_needs_consent(self.view(), patient)?;
         Ok(ItemComparison { id: *patient.as_bytes(), exists, patient: Some(patient), ..ItemComparison::default() })
     }
@@ -280,7 +271,7 @@ impl ItemComparer {
         now: &VersionAndMark,
         query: &ItemQuery,
         finding: &mut ItemComparison,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|_| now.version != 0) else { return Ok(()) };
         (finding.patient, finding.unit, finding.is_withdrawn) = (Some(id), Some(row.unit), row.withdrawn_at.is_some());
         finding.is_same = matches_imported_or_current(now, |version| {
@@ -290,21 +281,20 @@ impl ItemComparer {
         Ok(())
     }
 
-    fn has_phone(&self, id: PatientId, version: u32, phone: &str) -> Result<Option<bool>, Error> {
+    fn has_phone(&self, id: PatientId, version: u32, phone: &str) -> Result<Option<bool>> {
         let end = |phone: &str| phone.chars().rev().filter(char::is_ascii_digit).take(PHONE_DIGITS).collect::<String>();
         let mut ends = Vec::new();
         for version in [1, version].into_iter().filter(|_| !phone.is_empty()) {
             let Some(kept) = rows::patient_version(self.view(), id, version)? else { continue };
-            ends.extend(
-                self.requests.decrypt_demographics(id, version, &kept.content)?.phones.iter().map(|own| end(own)),
-            );
+            let phones = self.requests.decrypt_demographics(id, version, &kept.content)?.phones;
+            ends.extend(phones.iter().map(|own| end(own)));
         }
         Ok((!ends.is_empty()).then(|| ends.contains(&end(phone))))
     }
 
     /// Returns another patient who has this CPF. The registration that would cause a rejection is preferred to a duplicate that a
     /// cut-off unit registered.
-    fn cpf_holder(&self, id: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
+    fn cpf_holder(&self, id: PatientId, cpf: &str) -> Result<Option<PatientId>> {
         if cpf.is_empty() {
             return Ok(None);
         }
@@ -321,69 +311,51 @@ impl ItemComparer {
         now: &VersionAndMark,
         query: &ItemQuery,
         finding: &mut ItemComparison,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let row = rows::record(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Record))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
         finding.is_withdrawn = row.withdrawn_in.is_some();
         finding.is_same = matches_imported_or_current(now, |version| {
             let Some(kept) = rows::record_version(self.view(), id, version)? else { return Ok(false) };
             let kind = crypto::FrameKind::Record;
-            Ok(has_digest(
-                &self.requests.decrypt_for_patient(row.patient, id.as_bytes(), version, kind, &kept.content)?,
-                query,
-            ))
+            let document =
+                self.requests.decrypt_for_patient(row.patient, id.as_bytes(), version, kind, &kept.content)?;
+            Ok(has_digest(&document, query))
         })?;
         finding.record = Some((row.kind, row.authored_at));
         Ok(())
     }
 
-    fn similar_records(&self, wanted: &RecordWithoutId) -> Result<Vec<(RecordId, bool)>, Error> {
-        let mut similar_records = Vec::new();
-        for (id, row) in
-            Imports::new(&self.requests).records_at_time(wanted.patient, &wanted.kind, wanted.authored_at)?
-        {
+    fn similar_records(&self, wanted: &RecordWithoutId) -> Result<Vec<(RecordId, bool)>> {
+        let imports = Imports::new(&self.requests);
+        let mut similar = Vec::new();
+        for (id, row) in imports.records_at_time(wanted.patient, &wanted.kind, wanted.authored_at)? {
             let now = version_and_mark(self.view(), ImportSubject::Record(id))?;
             let is_ours = now.mark.import.is_none() || self.is_from_this_source(&now)?;
             if is_ours && self.rights.has_permission(Module::Records, Action::Create, Some(row.unit)) {
-                let was_brought = Imports::new(&self.requests).was_in_former_cluster(
-                    ImportSubject::Record(id),
-                    &now,
-                    &wanted.essence,
-                )?;
-                similar_records.push((
-                    id,
-                    was_brought
-                        || default_if_erased(Imports::new(&self.requests).has_fingerprint(id, &row, &wanted.essence))?,
-                ));
+                let is_same = imports.was_in_former_cluster(ImportSubject::Record(id), &now, &wanted.essence)?
+                    || default_if_erased(imports.has_fingerprint(id, &row, &wanted.essence))?;
+                similar.push((id, is_same));
             }
         }
-        similar_records.extend(
-            Imports::new(&self.requests)
-                .withdrawn_in_former_cluster(wanted.patient, &wanted.essence)?
-                .into_iter()
-                .map(|id| (id, true)),
-        );
-        Ok(similar_records)
+        let withdrawn = imports.withdrawn_in_former_cluster(wanted.patient, &wanted.essence)?;
+        similar.extend(withdrawn.into_iter().map(|id| (id, true)));
+        Ok(similar)
     }
 
-    fn compare_consent(&self, id: ConsentId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<(), Error> {
+    fn compare_consent(&self, id: ConsentId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<()> {
         let both = rows::consent(self.view(), id)?.zip(rows::consent_version(self.view(), id, 1)?);
         let (row, first) = both.ok_or(Error::NotFound(ObjectKind::Consent))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
         finding.is_withdrawn = row.revoked_at.is_some();
-        let document = self.requests.decrypt_for_patient(
-            row.patient,
-            id.as_bytes(),
-            1,
-            crypto::FrameKind::Consent,
-            &first.content,
-        );
+        let kind = crypto::FrameKind::Consent;
+        let document = self.requests.decrypt_for_patient(row.patient, id.as_bytes(), 1, kind, &first.content);
         finding.is_same = default_if_erased(document.map(|document| has_digest(&document, query)))?;
         Ok(())
     }
 
     /// Compares a file. Returns the stored file's module, because the caller needs the permission for that module too.
-    fn compare_file(&self, id: ImageId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<Module, Error> {
+    fn compare_file(&self, id: ImageId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<Module> {
         let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
         (finding.patient, finding.unit, finding.version) = (row.patient, Some(row.unit), 1);
         finding.is_withdrawn = row.withdrawal.is_some();
@@ -398,19 +370,13 @@ impl ItemComparer {
     }
 
     /// A block that the staff removed is reported as withdrawn, not as missing, or each nightly import would bring it back.
-    fn compare_block(
-        &self,
-        now: &VersionAndMark,
-        wanted: &ItemToCompare,
-        finding: &mut ItemComparison,
-    ) -> Result<(), Error> {
+    fn compare_block(&self, now: &VersionAndMark, wanted: &ItemToCompare, finding: &mut ItemComparison) -> Result<()> {
         let (Some(UnversionedMarkDetail::Block(written)), ItemToCompare::Block { resource, during, reason }) =
             (&now.mark.detail, wanted)
         else {
             return Ok(());
         };
-        let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
-        let all = agenda::overlapping_blocks(self.view(), written.resource, ever)?;
+        let all = agenda::overlapping_blocks(self.view(), written.resource, ALL_TIMES)?;
         let current = all.iter().find(|block| block.id == written.block.id);
         finding.unit = written.unit(self.view())?;
         finding.is_withdrawn = current.is_none() && (written.remove || finding.is_changed_by_staff);
@@ -428,7 +394,7 @@ impl ItemComparer {
         now: &VersionAndMark,
         wanted: &ImportedBooking,
         finding: &mut ItemComparison,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let row = rows::appointment(self.view(), id)?.filter(|_| now.version != 0);
         if let Some(row) = &row {
             (finding.patient, finding.unit, finding.slot) = (Some(row.patient), Some(row.slot.unit), Some(row.slot));
@@ -454,7 +420,7 @@ impl ItemComparer {
         row: &AppointmentRow,
         version: u32,
         wanted: &ImportedBooking,
-    ) -> Result<bool, Error> {
+    ) -> Result<bool> {
         let Some(kept) = rows::appointment_version(self.view(), id, version)? else { return Ok(false) };
         Ok((kept.slot, kept.state) == (wanted.slot, wanted.state)
             && kept.confirmed_at.is_some() == wanted.details.is_confirmed
@@ -468,7 +434,7 @@ impl ItemComparer {
         id: AppointmentId,
         now: &VersionAndMark,
         query: &ItemQuery,
-    ) -> Result<bool, Error> {
+    ) -> Result<bool> {
         if query.sha256.is_empty() {
             return Ok(false);
         }
@@ -492,7 +458,7 @@ impl ItemComparer {
         resource: Resource,
         during: Interval,
         holders: &mut Vec<SlotHolder>,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let view = self.view();
         // Blocks come first, because an encaixe cannot resolve them either and the list may be truncated.
         for block in agenda::overlapping_blocks(view, resource, during)?.into_iter().take(HOLDERS_MAX) {
@@ -513,10 +479,7 @@ impl ItemComparer {
 }
 
 /// Whether `is_same` holds for the last imported version or the current version. Content whose key is gone equals nothing.
-fn matches_imported_or_current(
-    now: &VersionAndMark,
-    is_same: impl Fn(u32) -> Result<bool, Error>,
-) -> Result<bool, Error> {
+fn matches_imported_or_current(now: &VersionAndMark, is_same: impl Fn(u32) -> Result<bool>) -> Result<bool> {
     let imported = now.imported_version();
     Ok(default_if_erased(is_same(imported))? || (imported != now.version && default_if_erased(is_same(now.version))?))
 }

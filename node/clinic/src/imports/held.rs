@@ -3,13 +3,12 @@
 //! No response reveals to an importer whether a chart already has an item, because a manager may import but may not read charts.
 
 use super::{ActorPerRole, Imports};
-use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::frames::patient_binding;
+use crate::pipeline::{Error, Result};
 use crate::records::Records;
 use crate::records::held::{DecryptedHeldItem, HeldItemDraft, PlaintextRecord};
 use plantao_client::record_fingerprint::fingerprint;
-use plantao_node_base::work;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::{HeldVerdict, HoldItem, ImportSubject, SettleHeld, current_import_subject};
@@ -33,27 +32,23 @@ impl Imports<'_> {
         actor: &Actor,
         import: ImportId,
         drafts: Vec<HeldItemDraft>,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let _permit = self.acquire_permit()?;
         self.authorize_import(actor).await?;
         let requests = self.without_forecast();
-        let sealed = work::blocking(move || {
-            drafts
-                .into_iter()
-                .map(|draft| default_if_erased(Imports::new(&requests).encrypt_held(import, draft)))
-                .collect::<Result<Vec<_>, _>>()
+        let sealed = requests.blocking(move |requests| {
+            let encrypt = |draft| default_if_erased(Imports::new(requests).encrypt_held(import, draft));
+            drafts.into_iter().map(encrypt).collect::<Result<Vec<_>, _>>()
         });
         let holds = sealed.await.map_err(|_| Error::Damaged)??.into_iter().flatten();
         self.propose_held_commands(actor, holds.map(Command::HoldItem).collect()).await
     }
 
     /// Encrypts an item to hold. Returns `None` if the cluster already has the item, either held or in the chart.
-    fn encrypt_held(&self, import: ImportId, draft: HeldItemDraft) -> Result<Option<HoldItem>, Error> {
+    fn encrypt_held(&self, import: ImportId, draft: HeldItemDraft) -> Result<Option<HoldItem>> {
         let HeldItemDraft { mut key, unit, mut reason, record, is_nameless } = draft;
-        let text = record
-            .as_ref()
-            .map(|it| self.record_text_keyed_digest(key.patient, &Sha256::digest(&it.document)))
-            .transpose()?;
+        let digest = |it: &PlaintextRecord| self.record_text_keyed_digest(key.patient, &Sha256::digest(&it.document));
+        let text = record.as_ref().map(digest).transpose()?;
         if let Some((plain, text)) = record.as_ref().zip(text) {
             key.item = RecordId::from_bytes(current_import_subject(self.view(), ImportSubject::Record(key.item))?.id());
             match rows::record(self.view(), key.item)? {
@@ -81,18 +76,13 @@ impl Imports<'_> {
         let seal = |PlaintextRecord { kind, authored_at, document }| {
             let secret =
                 self.data_key_of(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
-            let content = self.encrypt(
-                &secret,
-                patient_binding(key.patient, key.item.as_bytes(), 1, FrameKind::Record),
-                &document,
-            );
+            let binding = patient_binding(key.patient, key.item.as_bytes(), 1, FrameKind::Record);
+            let content = self.encrypt(&secret, binding, &document);
             Ok::<_, Error>(HeldRecord { kind, authored_at, content })
         };
         let record = record.map(seal).transpose()?;
-        Ok(Some(HoldItem {
-            key,
-            row: HeldItemRow { import, unit, reason, record, is_dismissed: false, text_digest: text },
-        }))
+        let row = HeldItemRow { import, unit, reason, record, is_dismissed: false, text_digest: text };
+        Ok(Some(HoldItem { key, row }))
     }
 
     /// Whether any version of a record satisfies `is_wanted`.
@@ -101,7 +91,7 @@ impl Imports<'_> {
         id: RecordId,
         row: &rows::RecordRow,
         is_wanted: &dyn Fn(&[u8]) -> bool,
-    ) -> Result<bool, Error> {
+    ) -> Result<bool> {
         for version in 1..=row.version {
             if is_wanted(&self.decrypt_record(id, row.clone(), version)?.document) {
                 return Ok(true);
@@ -110,7 +100,7 @@ impl Imports<'_> {
         Ok(false)
     }
 
-    pub(super) fn has_fingerprint(&self, id: RecordId, row: &rows::RecordRow, wanted: &[u8]) -> Result<bool, Error> {
+    pub(super) fn has_fingerprint(&self, id: RecordId, row: &rows::RecordRow, wanted: &[u8]) -> Result<bool> {
         self.any_version_matches(id, row, &|document| fingerprint(document) == wanted)
     }
 
@@ -120,12 +110,11 @@ impl Imports<'_> {
         patient: PatientId,
         kind: &str,
         at: ClusterTime,
-    ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
+    ) -> Result<Vec<(RecordId, rows::RecordRow)>> {
         let instant = Interval { start: at, end: ClusterTime::saturating_from_millis(at.millis().saturating_add(1)) };
         let mut records = Vec::new();
-        for (id, row) in
-            rows::records_of_patient(self.view(), patient, Some(instant), Order::Ascending, None, ALIKE_MAX)?
-        {
+        let page = rows::records_of_patient(self.view(), patient, Some(instant), Order::Ascending, None, ALIKE_MAX)?;
+        for (id, row) in page {
             let is_gone =
                 rows::import_mark(self.view(), ImportSubject::Record(id))?.is_some_and(|mark| mark.is_superseded);
             records.extend((row.kind == kind && !is_gone).then_some((id, row)));
@@ -133,7 +122,7 @@ impl Imports<'_> {
         Ok(records)
     }
 
-    fn has_equivalent_record(&self, patient: PatientId, plain: &PlaintextRecord) -> Result<bool, Error> {
+    fn has_equivalent_record(&self, patient: PatientId, plain: &PlaintextRecord) -> Result<bool> {
         for (id, row) in self.records_at_time(patient, &plain.kind, plain.authored_at)? {
             if self.has_fingerprint(id, &row, &fingerprint(&plain.document))? {
                 return Ok(true);
@@ -143,13 +132,13 @@ impl Imports<'_> {
     }
 
     /// Returns a tag for a record's text. The tag derives from a secret key, so it cannot confirm a guess at the content.
-    fn record_text_keyed_digest(&self, patient: PatientId, sha256: &[u8]) -> Result<Tag, Error> {
+    fn record_text_keyed_digest(&self, patient: PatientId, sha256: &[u8]) -> Result<Tag> {
         let tagged_bytes = [&b"held text"[..], patient.as_bytes(), sha256].concat();
         self.with_keys(|| self.keyring().content_tag(&tagged_bytes))
     }
 
     /// Whether a clinician has dismissed this text, as a new record or as another version of a stored one.
-    pub(super) fn is_dismissed(&self, key: HeldItemKey, sha256: &[u8]) -> Result<bool, Error> {
+    pub(super) fn is_dismissed(&self, key: HeldItemKey, sha256: &[u8]) -> Result<bool> {
         if rows::held_items_of_patient(self.view(), key.patient, None, 1)?.is_empty() {
             return Ok(false);
         }
@@ -165,12 +154,7 @@ impl Imports<'_> {
     ///
     /// # Errors
     /// The caller may not decide one of the items, or a write has an unknown outcome. Earlier writes stay in effect.
-    pub(crate) async fn resolve_held(
-        &self,
-        actor: &Actor,
-        verdict: HeldVerdict,
-        keys: Vec<HeldItemKey>,
-    ) -> Result<(), Error> {
+    pub(crate) async fn resolve_held(&self, actor: &Actor, verdict: HeldVerdict, keys: Vec<HeldItemKey>) -> Result<()> {
         let _permit = self.acquire_permit()?;
         let rights = self.authorize_import(actor).await?;
         let mut commands = Vec::new();
@@ -188,10 +172,8 @@ impl Imports<'_> {
 
     /// Proposes the commands, and returns once this node has applied them. A rejection because the patient was erased or
     /// withdrawn meanwhile is ignored.
-    pub(super) async fn propose_held_commands(&self, actor: &Actor, commands: Vec<Command>) -> Result<(), Error> {
-        let answers = self.without_forecast().propose_all(*actor, commands).await?;
-        let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
-        self.wait_applied(index).await?;
+    pub(super) async fn propose_held_commands(&self, actor: &Actor, commands: Vec<Command>) -> Result<()> {
+        let answers = self.without_forecast().propose_all_and_wait(*actor, commands).await?;
         answers.into_iter().try_for_each(|written| match written.outcome {
             Outcome::Rejected(Rejection::PatientErased | Rejection::PatientWithdrawn) => Ok(()),
             Outcome::Rejected(rejection) => Err(Error::Rejected(rejection, written.index)),
@@ -211,7 +193,7 @@ impl Imports<'_> {
         source: Option<&str>,
         after: &[u8],
         limit: usize,
-    ) -> Result<(Vec<DecryptedHeldItem>, Vec<u8>), Error> {
+    ) -> Result<(Vec<DecryptedHeldItem>, Vec<u8>)> {
         let rights = self.authorize_import(actor).await?;
         let mut items = Vec::new();
         if list == HeldItemCategory::Records && !rights.has_permission(Module::Records, Action::Create, None) {

@@ -19,11 +19,9 @@ pub use source_notes::{ImportSourceDetails, SourceSelector};
 pub use undo::{UndoBatchResult, UndoMode, UndoResult, UndoTally};
 pub use write::{ImportDraft, ImportedBooking};
 
-use super::pipeline::Error;
-use crate::pipeline::handle;
-use crate::pipeline::profiles::{AuthorNames, Profiles};
+use crate::pipeline::profiles::AuthorNames;
+use crate::pipeline::{Result, handle, is_allowed};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::rows::{ImportRow, RegularSource};
 use plantao_node_rules::{Actor, ClusterTime, ImportId, Role, UnitId, rows};
 
@@ -58,9 +56,7 @@ struct ActorPerRole {
 impl ActorPerRole {
     /// Whether any of the roles has the permission. A `unit` of `None` means the caller's own unit.
     fn has_permission(&self, module: Module, action: Action, unit: Option<UnitId>) -> bool {
-        self.actors
-            .iter()
-            .any(|actor| check_access(actor, module, action, unit.or(actor.unit)) == AccessDecision::Allowed)
+        self.actors.iter().any(|actor| is_allowed(actor, module, action, unit.or(actor.unit)))
     }
 
     fn may_import(&self) -> bool {
@@ -83,28 +79,27 @@ impl Imports<'_> {
         actor: &Actor,
         after: Option<(ClusterTime, ImportId)>,
         limit: usize,
-    ) -> Result<ImportsPage, Error> {
+    ) -> Result<ImportsPage> {
         if actor.role != Role::Operator {
             self.authorize_import(actor).await?;
         }
         let mut imports = rows::imports(self.view(), after, limit)?;
         let next = imports.last().filter(|_| imports.len() == limit).map(|(id, row)| (row.started_at, *id));
         imports.retain(|(_, row)| actor.role == Role::Operator || row.is_visible_to(actor));
-        let authors = Profiles::new(self).author_names(imports.iter().map(|(_, row)| row.author.id))?;
+        let authors = self.profiles().author_names(imports.iter().map(|(_, row)| row.author.id))?;
         let sources = if after.is_none() { rows::regular_sources(self.view())? } else { Vec::new() };
         Ok(ImportsPage { imports, authors, next, sources })
     }
 
-    fn actors_by_role(&self, actor: &Actor) -> Result<ActorPerRole, Error> {
+    fn actors_by_role(&self, actor: &Actor) -> Result<ActorPerRole> {
         Ok(ActorPerRole { actors: [vec![*actor], self.actors_in_other_roles(actor)?].concat() })
     }
 
     /// Checks that the caller may import, and audits a refusal.
-    async fn authorize_import(&self, actor: &Actor) -> Result<ActorPerRole, Error> {
+    async fn authorize_import(&self, actor: &Actor) -> Result<ActorPerRole> {
         let rights = self.actors_by_role(actor)?;
         if !rights.may_import() {
-            self.audit_read(actor, Object::Many, None, None).await?;
-            return Err(Error::Denied);
+            return self.deny(actor, Object::Many, None).await;
         }
         Ok(rights)
     }

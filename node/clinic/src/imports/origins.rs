@@ -3,15 +3,14 @@
 use super::Imports;
 use super::write::ImportedBooking;
 use crate::patients::PatientRegistry;
-use crate::pipeline::Error;
+use crate::pipeline::Result;
 use crate::pipeline::booking_details::BookingDetails;
 use data_encoding::HEXLOWER;
 use plantao_node_rules::clinic::agenda::TextKind;
 use plantao_node_rules::clinic::imports::{ImportOrigin, ImportSubject, NoteErasedLabel, NoteOrigin, VersionAndMark};
-use plantao_node_rules::codec;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::security::privacy::NoteForeignTokens;
-use plantao_node_rules::{Actor, Command, ImportId, PatientId, RecordId, rows};
+use plantao_node_rules::{Actor, Command, ImportId, PatientId, RecordId, codec, rows};
 use plantao_node_store::crypto::{KeyError, Keyring};
 use sha2::{Digest as _, Sha256};
 
@@ -56,13 +55,13 @@ impl Imports<'_> {
         import: ImportId,
         drafts: Vec<ImportOriginDraft>,
         erased: ForeignErasures<'_>,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let _permit = self.acquire_permit()?;
         self.authorize_import(actor).await?;
         let mut commands = Vec::new();
-        for ImportOriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } in
-            drafts
-        {
+        for draft in drafts {
+            let ImportOriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } =
+                draft;
             let label = label.map(|label| self.with_keys(|| self.keyring().derive_patient_id(&label))).transpose()?;
             let (subject, label) = match (subject, label) {
                 (ImportSubject::Record(_), Some(id)) if is_withdrawn => {
@@ -74,37 +73,23 @@ impl Imports<'_> {
             let brought = self.with_keys(|| mask_digests(self.keyring(), subject, brought.iter().copied()))?;
             let brought = brought.into_iter().map(Tag).collect();
             let origin = ImportOrigin { source: Some(source), source_digests: brought, label, is_withdrawn };
-            commands.push(Command::NoteOrigin(NoteOrigin {
-                import,
-                subject,
-                origin,
-                is_changed_by_staff,
-                is_superseded,
-            }));
+            let note = NoteOrigin { import, subject, origin, is_changed_by_staff, is_superseded };
+            commands.push(Command::NoteOrigin(note));
         }
         if !erased.keys.is_empty() || !erased.tokens.is_empty() {
-            let keys = erased
-                .keys
-                .into_iter()
-                .map(|key| PatientRegistry::new(self).encrypt_erasure_key(key))
-                .collect::<Result<_, _>>()?;
+            let keys = erased.keys.into_iter().map(|key| PatientRegistry::new(self).encrypt_erasure_key(key));
+            let keys = keys.collect::<Result<_, _>>()?;
             commands.push(Command::NoteForeignTokens(NoteForeignTokens { import, keys, tokens: erased.tokens }));
         }
         for label in erased.labels {
-            commands.push(Command::NoteErasedLabel(NoteErasedLabel {
-                import,
-                label: PatientRegistry::new(self).patient_of_label(label)?,
-            }));
+            let label = PatientRegistry::new(self).patient_of_label(label)?;
+            commands.push(Command::NoteErasedLabel(NoteErasedLabel { import, label }));
         }
         self.propose_held_commands(actor, commands).await
     }
 
     /// Returns the import marks of records with this essence digest that another cluster had withdrawn from this person's chart.
-    pub(super) fn withdrawn_in_former_cluster(
-        &self,
-        patient: PatientId,
-        essence: &[u8],
-    ) -> Result<Vec<RecordId>, Error> {
+    pub(super) fn withdrawn_in_former_cluster(&self, patient: PatientId, essence: &[u8]) -> Result<Vec<RecordId>> {
         let mut records = Vec::new();
         for patient in rows::merged_registrations(self.view(), patient)? {
             let label = HEXLOWER.encode(&record_fingerprint_in_chart(patient, essence));
@@ -120,13 +105,12 @@ impl Imports<'_> {
         subject: ImportSubject,
         now: &VersionAndMark,
         digest: &[u8],
-    ) -> Result<bool, Error> {
+    ) -> Result<bool> {
         let Some(origin) = now.mark.origin.as_ref().filter(|origin| !origin.source_digests.is_empty()) else {
             return Ok(false);
         };
-        let brought = self.with_keys(|| {
-            mask_digests(self.keyring(), subject, origin.source_digests.iter().map(|tag| tag.to_bytes()))
-        })?;
+        let masked = origin.source_digests.iter().map(|tag| tag.to_bytes());
+        let brought = self.with_keys(|| mask_digests(self.keyring(), subject, masked.clone()))?;
         Ok(brought.iter().any(|brought| brought == digest))
     }
 }

@@ -3,8 +3,8 @@
 use super::Imports;
 use crate::calls::Calls;
 use crate::pipeline::frames::FrameBinding;
-use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
-use plantao_node_rules::clinic::audit::{Module, Object};
+use crate::pipeline::{Caller, Draft, Error, RequestHeader, Result, WriteResult};
+use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::clinic::imports::{ImportSubject, NoteSource};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImportOmissionCounts, KeyOwner, SourceNotes};
@@ -29,12 +29,8 @@ pub struct ImportSourceDetails {
 impl Imports<'_> {
     /// # Errors
     /// The caller may not read patients.
-    pub(crate) async fn read_import_source(
-        &self,
-        actor: &Actor,
-        of: SourceSelector,
-    ) -> Result<ImportSourceDetails, Error> {
-        self.authorize_read(actor, Module::Patients, actor.unit, Object::Many, None).await?;
+    pub(crate) async fn read_import_source(&self, actor: &Actor, of: SourceSelector) -> Result<ImportSourceDetails> {
+        self.authorize_list(actor, Module::Patients, actor.unit).await?;
         let name = match of {
             SourceSelector::Name(name) => name,
             SourceSelector::Patient(id) => {
@@ -65,27 +61,22 @@ impl Imports<'_> {
         request_bytes: &[u8],
         mut note: NoteSource,
         notes: Option<Vec<u8>>,
-    ) -> Result<WriteResult, Error> {
+    ) -> Result<WriteResult> {
         if let Some(notes) = notes {
             // Any unit's key will do: no unit is ever removed, and every node with keys has them all.
             let (unit, _) = rows::units(self.view(), None, 1)?.pop().ok_or(Error::NotFound(ObjectKind::Unit))?;
             let key = self.existing_key(KeyOwner::Unit(unit)).await?;
-            note.notes = Some(SourceNotes {
-                unit,
-                content: self.encrypt(&key, source_binding(unit, &source_object_id(&note.source)), &notes),
-            });
+            let content = self.encrypt(&key, source_binding(unit, &source_object_id(&note.source)), &notes);
+            note.notes = Some(SourceNotes { unit, content });
         }
-        Calls::new(self)
-            .write(caller, header, "NoteSource", request_bytes, Draft::Plain(Command::NoteSource(note)))
-            .await
+        let draft = Draft::Plain(Command::NoteSource(note));
+        Calls::new(self).write(caller, header, "NoteSource", request_bytes, draft).await
     }
 }
 
 pub(crate) fn source_object_id(source: &str) -> [u8; 16] {
-    blake3::derive_key("plantao 2026-12 notes of a source", source.as_bytes())
-        .first_chunk()
-        .copied()
-        .unwrap_or_default()
+    let digest = blake3::derive_key("plantao 2026-12 notes of a source", source.as_bytes());
+    digest.first_chunk().copied().unwrap_or_default()
 }
 
 fn source_binding(unit: UnitId, object: &[u8; 16]) -> FrameBinding<'_> {

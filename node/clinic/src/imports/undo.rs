@@ -9,7 +9,7 @@
 use super::{ActorPerRole, Imports, ItemKind};
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::pipeline::{Draft, Error, Requests};
+use crate::pipeline::{Draft, Error, Requests, Result};
 use crate::undo::Undo;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda::RestoreTarget;
@@ -79,12 +79,10 @@ impl Imports<'_> {
         import: ImportId,
         mode: UndoMode,
         after: Option<ItemCursor>,
-    ) -> Result<UndoBatchResult, Error> {
+    ) -> Result<UndoBatchResult> {
         let _permit = self.acquire_permit()?;
         let rights = self.authorize_import(actor).await?;
-        if self.keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
+        self.require_root_key()?;
         let row = rows::import(self.view(), import)?.filter(|row| row.is_visible_to(actor));
         let row = row.ok_or(Error::NotFound(ObjectKind::Import))?;
         let requests = self.without_forecast();
@@ -94,7 +92,7 @@ impl Imports<'_> {
             && row.undone_at.is_none()
             && let Some(Some(rejection)) = undoer.propose_all(vec![Command::BeginUndo(BeginUndo(import))]).await?.pop()
         {
-            return Err(Error::Rejected(rejection, self.consensus().applied_progress().index));
+            return Err(self.rejected(rejection));
         }
         undoer.undo_part(mode, after).await
     }
@@ -115,7 +113,7 @@ struct ImportUndoer {
 type UndoResults = Vec<(ImportSubject, UndoResult)>;
 
 impl ImportUndoer {
-    async fn undo_part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoBatchResult, Error> {
+    async fn undo_part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoBatchResult> {
         let mut undo_part = UndoBatchResult::default();
         let end = Instant::now() + PART_TIME;
         if mode == UndoMode::Apply
@@ -148,7 +146,7 @@ impl ImportUndoer {
     }
 
     /// Removes the import's held items, and returns whether all are gone. It stops after `end`, once it has made progress.
-    async fn remove_held_items(&self, end: Instant) -> Result<bool, Error> {
+    async fn remove_held_items(&self, end: Instant) -> Result<bool> {
         let view = self.requests.view();
         let source = rows::import(view, self.import)?.map(|row| row.source);
         for shelf in [HeldItemCategory::Markers, HeldItemCategory::Records] {
@@ -170,18 +168,13 @@ impl ImportUndoer {
     }
 
     /// The next items that can be written together, each with its action. Blocks.
-    fn plan_next_items(
-        &self,
-        mode: UndoMode,
-        after: Option<ItemCursor>,
-    ) -> Result<Vec<(ImportItem, UndoAction)>, Error> {
+    fn plan_next_items(&self, mode: UndoMode, after: Option<ItemCursor>) -> Result<Vec<(ImportItem, UndoAction)>> {
         let mut items = rows::import_items(self.requests.view(), self.import, after, ITEMS_AHEAD)?;
         if mode == UndoMode::Apply {
             let stage = items.first().map(|item| item.subject.undo_stage());
-            let together = items
-                .iter()
-                .take_while(|item| Some(item.subject.undo_stage()) == stage && !may_depend_on_newer(item))
-                .count();
+            let is_independent =
+                |item: &&ImportItem| Some(item.subject.undo_stage()) == stage && !may_depend_on_newer(item);
+            let together = items.iter().take_while(is_independent).count();
             items.truncate(together.max(1));
         }
         let may = |module, action, unit| self.rights.has_permission(module, action, unit);
@@ -191,7 +184,7 @@ impl ImportUndoer {
 
     /// Denies an action that would revert hidden columns. Reception may undo the clinical columns of its own import, which it has
     /// seen, but of no other.
-    fn deny_hidden_reverts(&self, action: UndoAction) -> Result<UndoAction, Error> {
+    fn deny_hidden_reverts(&self, action: UndoAction) -> Result<UndoAction> {
         let reverts =
             |object, seen, to| HiddenFields::new(&self.requests).reverts_hidden_fields(&self.actor, object, seen, to);
         let is_denied = match &action {
@@ -208,7 +201,7 @@ impl ImportUndoer {
         Ok(if is_denied { UndoAction::Leave(UndoSkipReason::Denied) } else { action })
     }
 
-    async fn apply_planned(&self, planned: &[(ImportItem, UndoAction)]) -> Result<Vec<UndoResults>, Error> {
+    async fn apply_planned(&self, planned: &[(ImportItem, UndoAction)]) -> Result<Vec<UndoResults>> {
         let (mut steps, mut sent, mut commands) = (Vec::new(), Vec::new(), Vec::new());
         for (item, action) in planned {
             match Box::pin(self.command_for(action.clone())).await {
@@ -227,12 +220,7 @@ impl ImportUndoer {
         Ok(steps)
     }
 
-    fn results_of(
-        &self,
-        item: &ImportItem,
-        action: &UndoAction,
-        refusal: Option<Rejection>,
-    ) -> Result<UndoResults, Error> {
+    fn results_of(&self, item: &ImportItem, action: &UndoAction, refusal: Option<Rejection>) -> Result<UndoResults> {
         let left = |why| Ok(predicted_results(item, &UndoAction::Leave(why)));
         match (refusal, action) {
             // The entry's other bookings are counted here, because their items are deleted and no later step sees them.
@@ -254,40 +242,35 @@ impl ImportUndoer {
     }
 
     /// Returns the command for an action, or `None` if there is nothing to write.
-    async fn command_for(&self, action: UndoAction) -> Result<Option<Command>, Error> {
+    async fn command_for(&self, action: UndoAction) -> Result<Option<Command>> {
         let requests = &self.requests;
+        let undo = Undo::new(requests);
         let reason = REASON.to_owned();
         let draft = match action {
             UndoAction::Nothing | UndoAction::Leave(_) => return Ok(None),
             UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload(AbandonUpload { upload }))),
             UndoAction::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
             UndoAction::ReturnBookings { unit, items } => Draft::Plain(
-                Undo::new(requests)
-                    .restore_bookings_command(self.restore_id(), unit, REASON, self.begun_at, items)
-                    .await?,
+                undo.restore_bookings_command(self.restore_id(), unit, REASON, self.begun_at, items).await?,
             ),
             UndoAction::Block(blocking) => Draft::Plain(Command::BlockTime(blocking)),
             UndoAction::WithdrawRecord { id, seen } => {
                 Draft::WithdrawRecord { id, seen_version: seen, reason, undo: false, document_of: seen }
             }
             UndoAction::RestoreRecord { id, patient, seen, to } => {
-                Undo::new(requests).record_restore_draft(patient, id, seen, to, reason)?
+                undo.record_restore_draft(patient, id, seen, to, reason)?
             }
             UndoAction::RevokeConsent { id, seen } => Draft::RevokeConsent { id, seen_version: seen, reason },
             UndoAction::Separate(merge) => Draft::Plain(Command::MergePatients(merge)),
             UndoAction::WithdrawPatient(id) => Draft::Plain(Command::WithdrawPatient(WithdrawPatient(id))),
-            UndoAction::RestorePatient { id, seen, to } => {
-                Undo::new(requests).patient_restore_draft(id, seen, to, reason)?
-            }
+            UndoAction::RestorePatient { id, seen, to } => undo.patient_restore_draft(id, seen, to, reason)?,
         };
         Ok(Some(Drafts::new(requests).build_command(draft).await?.wrap_in_import(self.import, ImportAction::Undo)))
     }
 
     /// Proposes the commands, waits until this node has applied them, and returns each command's rejection, if any.
-    async fn propose_all(&self, commands: Vec<Command>) -> Result<Vec<Option<Rejection>>, Error> {
-        let answers = self.requests.propose_all(self.actor, commands).await?;
-        let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
-        self.requests.wait_applied(index).await?;
+    async fn propose_all(&self, commands: Vec<Command>) -> Result<Vec<Option<Rejection>>> {
+        let answers = self.requests.propose_all_and_wait(self.actor, commands).await?;
         let refusal = |outcome| if let Outcome::Rejected(rejection) = outcome { Some(rejection) } else { None };
         Ok(answers.into_iter().map(|written| refusal(written.outcome)).collect())
     }
@@ -299,7 +282,7 @@ impl ImportUndoer {
         RestoreId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
     }
 
-    fn kind_of(&self, subject: ImportSubject) -> Result<ItemKind, Error> {
+    fn kind_of(&self, subject: ImportSubject) -> Result<ItemKind> {
         Ok(match subject {
             ImportSubject::File(id) => match rows::image(self.requests.view(), id)?.map(|row| row.category()) {
                 Some(FileCategory::Documents | FileCategory::UnitDocuments) => ItemKind::Document,

@@ -7,16 +7,15 @@ use crate::drafts::hidden_fields::HiddenFields;
 use crate::drafts::search_tokens::SearchTokens;
 use crate::pipeline::booking_details::BookingDetails;
 use crate::pipeline::frames::patient_binding;
-use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
+use crate::pipeline::write::rejection_as_outcome;
+use crate::pipeline::{Caller, Draft, Error, RequestHeader, Result, WriteResult};
 use plantao_node_rules::clinic::agenda::{BlockTime, BookingTexts, PutAppointment, Slot};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::{ImportAction, ImportSubject, UnversionedMarkDetail};
 use plantao_node_rules::command::{AppointmentState, Sealed};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::KeyOwner;
-use plantao_node_rules::{
-    Actor, AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows,
-};
+use plantao_node_rules::{Actor, AppointmentId, Command, ConsentId, ImportId, PatientId, RecordId, Rejection, rows};
 use plantao_node_store::crypto::FrameKind;
 use plantao_text::Phrase;
 
@@ -66,12 +65,11 @@ impl Imports<'_> {
         method: &'static str,
         request_bytes: &[u8],
         draft: ImportDraft,
-    ) -> Result<WriteResult, Error> {
+    ) -> Result<WriteResult> {
         let actor = Calls::new(self).identify_caller(caller).await?;
         match Box::pin(self.encrypt_for_import(&actor, caller.import, draft)).await {
             Ok(command) => Calls::new(self).write(caller, header, method, request_bytes, Draft::Plain(command)).await,
-            Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
-            Err(error) => Err(error),
+            Err(error) => rejection_as_outcome(Err(error)),
         }
     }
 
@@ -80,31 +78,23 @@ impl Imports<'_> {
         actor: &Actor,
         import: Option<ImportId>,
         mut draft: ImportDraft,
-    ) -> Result<Command, Error> {
+    ) -> Result<Command> {
         let Some(import) = import else {
             return Err(Error::Invalid { field: "plantao-import", why: Phrase("request-missing-only-import-may") });
         };
         if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
-            HiddenFields::new(self).preserve_in_imported_row(
-                actor,
-                Object::Appointment(*id),
-                *seen_version,
-                document,
-            )?;
+            let object = Object::Appointment(*id);
+            HiddenFields::new(self).preserve_in_imported_row(actor, object, *seen_version, document)?;
         }
         let action = if matches!(draft, ImportDraft::Put { .. }) { ImportAction::Write } else { ImportAction::Retract };
         match self.import_command(draft).await {
-            Err(Error::Erased) => {
-                Err(Error::Rejected(Rejection::PatientErased, self.consensus().applied_progress().index))
-            }
+            Err(Error::Erased) => Err(self.rejected(Rejection::PatientErased)),
             sealed => Ok(sealed?.wrap_in_import(import, action)),
         }
     }
 
-    async fn import_command(&self, draft: ImportDraft) -> Result<Command, Error> {
-        if self.keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
+    async fn import_command(&self, draft: ImportDraft) -> Result<Command> {
+        self.require_root_key()?;
         match draft {
             ImportDraft::Put { id, seen_version, booking, encaixe_reason, document } => {
                 let ImportedBooking { patient, slot, state, details } = booking;
@@ -133,25 +123,18 @@ impl Imports<'_> {
                         is_changed.then(|| self.encrypt_text(&key, next, &texts[kind]))
                     }),
                     overlap: Drafts::new(self).encrypt_overlap_reason(slot.unit, id, encaixe_reason).await?,
-                    tokens: if is_first || is_later {
-                        SearchTokens::new(self).document_tokens(&document)?
+                    tokens: SearchTokens::new(self).document_tokens(if is_first || is_later {
+                        &document
                     } else {
-                        None
-                    },
+                        &[]
+                    })?,
                     content: if is_first { self.encrypt(&key, binding(1), &document) } else { Sealed::default() },
                     document: is_later.then(|| self.encrypt(&key, next, &document)),
                 }))
             }
             ImportDraft::RetractRecord { id, seen_version, reason } => {
-                Drafts::new(self)
-                    .build_command(Draft::WithdrawRecord {
-                        id,
-                        seen_version,
-                        reason,
-                        undo: false,
-                        document_of: seen_version,
-                    })
-                    .await
+                let draft = Draft::WithdrawRecord { id, seen_version, reason, undo: false, document_of: seen_version };
+                Drafts::new(self).build_command(draft).await
             }
             ImportDraft::RetractConsent { id, seen_version, reason } => {
                 Drafts::new(self).build_command(Draft::RevokeConsent { id, seen_version, reason }).await
@@ -168,16 +151,12 @@ impl Imports<'_> {
         }
     }
 
-    fn has_same_document(&self, id: AppointmentId, document: &[u8]) -> Result<bool, Error> {
+    fn has_same_document(&self, id: AppointmentId, document: &[u8]) -> Result<bool> {
         rows::appointment(self.view(), id)?.map_or(Ok(false), |row| Ok(self.booking_document(id, &row)? == document))
     }
 
     /// Returns a booking's details at `version`, or `None` if there is no such version. The rules then reject the write.
-    async fn booking_details_at_version(
-        &self,
-        id: AppointmentId,
-        version: u32,
-    ) -> Result<Option<BookingDetails>, Error> {
+    async fn booking_details_at_version(&self, id: AppointmentId, version: u32) -> Result<Option<BookingDetails>> {
         let seen = self.seen_version_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
         let both = seen.zip(rows::appointment(self.view(), id)?);
         both.map(|(seen, row)| self.booking_details(id, &row, &seen)).transpose()

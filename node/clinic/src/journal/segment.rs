@@ -17,9 +17,8 @@
 //! Trying the id on the notes cannot replace the checksum, because a journal may be empty.
 
 use super::ReadEvent;
-use plantao_node_rules::JournalId;
 use plantao_node_rules::clinic::audit::ReadNote;
-use plantao_node_rules::codec;
+use plantao_node_rules::{JournalId, codec};
 use plantao_node_store::crypto::JournalCipher;
 use plantao_node_store::storage::fs::{
     FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, rename_durably, sync_dir,
@@ -54,7 +53,7 @@ const MOVED_NOTES_PER_SEGMENT: usize = 1_024;
 pub enum JournalError {
     /// A journal file cannot be read, written or removed.
     #[error("the read audit journal cannot be kept")]
-    File(#[source] FsError),
+    File(#[from] FsError),
     /// The directory cannot be listed, or a segment cannot be opened.
     #[error("the read audit journal cannot be opened")]
     Open(#[source] io::Error),
@@ -159,22 +158,37 @@ fn renumbered_path(directory: &Path, first: u64, audit_sequence: u64) -> PathBuf
 fn finish_renumbering(directory: &Path, audit_sequence: u64) -> Result<(), JournalError> {
     for first in list_first_sequences(directory, &renumbered_suffix(audit_sequence))? {
         let copy = renumbered_path(directory, first, audit_sequence);
-        rename_durably(&copy, &segment_path(directory, first)).map_err(JournalError::File)?;
+        rename_durably(&copy, &segment_path(directory, first))?;
     }
     for first in list_first_sequences(directory, ".seg")?.into_iter().filter(|first| *first <= audit_sequence) {
-        remove_durably(&segment_path(directory, first)).map_err(JournalError::File)?;
+        remove_durably(&segment_path(directory, first))?;
     }
     Ok(())
 }
 
 impl Segments {
+    fn empty(cipher: JournalCipher) -> Self {
+        let (directory, segments, open, recent, truncated_tail) = Default::default();
+        Self {
+            directory,
+            cipher,
+            bytes_max: 0,
+            segments,
+            open,
+            recent,
+            last_sequence: 0,
+            last_at_open: 0,
+            broken: false,
+            truncated_tail,
+        }
+    }
     pub(super) fn open(
         directory: PathBuf,
         fresh_id: JournalId,
         bytes_max: u64,
         cipher: Box<dyn FnOnce(JournalId) -> JournalCipher + Send>,
     ) -> Result<(JournalId, Self), JournalError> {
-        create_dir_durably(&directory).map_err(JournalError::File)?;
+        create_dir_durably(&directory)?;
         let audit_sequence = match read_bounded(&directory.join(AUDIT_TRAIL_POSITION_FILE), 64) {
             Ok(text) => Some(parse_audit_position(&text).ok_or(JournalError::Damaged { sequence: 0 })?),
             Err(error) if error.is_not_found() => None,
@@ -188,24 +202,14 @@ impl Segments {
         let id = match read_bounded(&id_path, 64) {
             Ok(text) => parse_id(&text).ok_or(JournalError::Damaged { sequence: 0 })?,
             Err(error) if error.is_not_found() && firsts.is_empty() => {
-                write_durably(&id_path, id_text(fresh_id).as_bytes()).map_err(JournalError::File)?;
+                write_durably(&id_path, id_text(fresh_id).as_bytes())?;
                 fresh_id
             }
             Err(error) if error.is_not_found() => return Err(JournalError::Damaged { sequence: 0 }),
             Err(error) => return Err(JournalError::File(error)),
         };
-        let mut this = Self {
-            cipher: cipher(id),
-            directory,
-            bytes_max,
-            segments: VecDeque::new(),
-            open: None,
-            recent: VecDeque::new(),
-            last_sequence: firsts.first().map_or(audit_sequence.unwrap_or(0), |first| first.saturating_sub(1)),
-            last_at_open: 0,
-            broken: false,
-            truncated_tail: None,
-        };
+        let last_sequence = firsts.first().map_or(audit_sequence.unwrap_or(0), |first| first.saturating_sub(1));
+        let mut this = Self { directory, bytes_max, last_sequence, ..Self::empty(cipher(id)) };
         for (i, first) in firsts.iter().enumerate() {
             this.load_segment(*first, i + 1 == firsts.len())?;
         }
@@ -221,7 +225,7 @@ impl Segments {
         }
         let mut reads = 0;
         let (bytes, notes, valid_bytes) = loop {
-            let bytes = read_bounded(&path, SEGMENT_BYTES * 2).map_err(JournalError::File)?;
+            let bytes = read_bounded(&path, SEGMENT_BYTES * 2)?;
             let (notes, valid_bytes) = self.decode_notes(&bytes, first);
             reads += 1;
             // Read again before truncating: a read error may be transient, and truncation is permanent.
@@ -250,35 +254,28 @@ impl Segments {
         }
         if is_last {
             // Rewrite and sync the last segment with its preallocated space, because both may exist only in the page cache.
-            overwrite_in_place(&path, 0, valid).map_err(JournalError::File)?;
+            overwrite_in_place(&path, 0, valid)?;
         }
         self.last_sequence += notes.len() as u64;
-        self.segments.push_back(Segment {
-            path,
-            first_sequence: first,
-            last_sequence: self.last_sequence,
-            bytes: valid_bytes as u64,
-        });
+        self.push_segment(path, first, valid_bytes as u64);
         notes.into_iter().for_each(|note| self.cache_note(note));
         Ok(())
+    }
+
+    fn push_segment(&mut self, path: PathBuf, first_sequence: u64, bytes: u64) {
+        self.segments.push_back(Segment { path, first_sequence, last_sequence: self.last_sequence, bytes });
     }
 
     fn decode_notes(&self, bytes: &[u8], first: u64) -> (Vec<ReadNote>, usize) {
         let mut notes = Vec::new();
         let mut rest = bytes;
-        while let Some((head, body)) = rest.split_first_chunk::<8>() {
-            let [l0, l1, l2, l3, c0, c1, c2, c3] = *head;
-            let length = u32::from_be_bytes([l0, l1, l2, l3]);
-            let Some(frame) = body.get(..length as usize).filter(|_| length <= FRAME_BYTES_MAX) else { break };
-            if u32::from_be_bytes([c0, c1, c2, c3]) != checksum(length, frame) {
-                break;
-            }
+        while let Some((frame, after)) = split_record(rest) {
             let sequence = first + notes.len() as u64;
             let note =
                 self.cipher.decrypt(sequence, frame).ok().and_then(|plain| codec::decode_row::<ReadNote>(&plain).ok());
             let Some(note) = note.filter(|note| note.sequence == sequence) else { break };
             notes.push(note);
-            rest = body.get(length as usize..).unwrap_or_default();
+            rest = after;
         }
         (notes, bytes.len() - rest.len())
     }
@@ -328,24 +325,18 @@ impl Segments {
         }
         // Delete the copies of an earlier, uncommitted renumbering, so that this one does not adopt them.
         for first in list_first_sequences(&self.directory, &renumbered_suffix(sequence))? {
-            remove_durably(&renumbered_path(&self.directory, first, sequence)).map_err(JournalError::File)?;
+            remove_durably(&renumbered_path(&self.directory, first, sequence))?;
         }
         let mut segments = VecDeque::new();
         for notes in renumbered.chunks(MOVED_NOTES_PER_SEGMENT) {
             let (Some(first), Some(last)) = (notes.first(), notes.last()) else { continue };
-            let path = segment_path(&self.directory, first.sequence);
+            let (first_sequence, last_sequence) = (first.sequence, last.sequence);
+            let path = segment_path(&self.directory, first_sequence);
             let bytes: Vec<u8> = notes.iter().flat_map(|note| encode_record(note, &self.cipher)).collect();
-            write_durably(&renumbered_path(&self.directory, first.sequence, sequence), &bytes)
-                .map_err(JournalError::File)?;
-            segments.push_back(Segment {
-                path,
-                first_sequence: first.sequence,
-                last_sequence: last.sequence,
-                bytes: bytes.len() as u64,
-            });
+            write_durably(&renumbered_path(&self.directory, first_sequence, sequence), &bytes)?;
+            segments.push_back(Segment { path, first_sequence, last_sequence, bytes: bytes.len() as u64 });
         }
-        write_durably(&self.directory.join(AUDIT_TRAIL_POSITION_FILE), audit_position_text(sequence).as_bytes())
-            .map_err(JournalError::File)?;
+        write_durably(&self.directory.join(AUDIT_TRAIL_POSITION_FILE), audit_position_text(sequence).as_bytes())?;
         finish_renumbering(&self.directory, sequence)?;
         let found = self.last_at_open;
         let moved_count = renumbered.len();
@@ -365,10 +356,8 @@ impl Segments {
     /// Appends notes with one write and one sync. After an error the journal stays broken.
     pub(super) fn append<'a>(&mut self, reads: impl Iterator<Item = &'a ReadEvent>) -> Result<(), ()> {
         let appended = self.try_append(reads);
-        if appended.is_err() {
-            self.broken = true;
-        }
-        appended.map_err(|_| ())
+        self.broken |= appended.is_err();
+        appended.map_err(drop)
     }
 
     fn try_append<'a>(&mut self, reads: impl Iterator<Item = &'a ReadEvent>) -> io::Result<()> {
@@ -378,15 +367,9 @@ impl Segments {
         let mut bytes = Vec::new();
         let mut notes = Vec::new();
         for read in reads {
-            let note = ReadNote {
-                sequence: self.last_sequence + notes.len() as u64 + 1,
-                actor: read.actor,
-                at: read.at,
-                object: read.object,
-                patient: read.patient,
-                allowed: read.shown.is_some(),
-                version: read.shown,
-            };
+            let ReadEvent { actor, at, object, patient, shown } = *read;
+            let sequence = self.last_sequence + notes.len() as u64 + 1;
+            let note = ReadNote { sequence, actor, at, object, patient, allowed: shown.is_some(), version: shown };
             bytes.extend_from_slice(&encode_record(&note, &self.cipher));
             notes.push(note);
         }
@@ -415,12 +398,7 @@ impl Segments {
         let file = OpenOptions::new().create(true).write(true).truncate(true).mode(0o600).open(&path)?;
         sync_dir(&self.directory).map_err(io::Error::other)?;
         if self.segments.back().is_none_or(|segment| segment.first_sequence != first) {
-            self.segments.push_back(Segment {
-                path,
-                first_sequence: first,
-                last_sequence: self.last_sequence,
-                bytes: 0,
-            });
+            self.push_segment(path, first, 0);
         }
         self.open = Some(OpenSegment { file, bytes: 0 });
         Ok(())
@@ -435,7 +413,7 @@ impl Segments {
         let Some(segment) = self.segments.iter().find(|segment| segment.last_sequence > sequence) else {
             return Ok(Vec::new());
         };
-        let bytes = read_bounded(&segment.path, SEGMENT_BYTES * 2).map_err(JournalError::File)?;
+        let bytes = read_bounded(&segment.path, SEGMENT_BYTES * 2)?;
         let (notes, _) = self.decode_notes(&bytes, segment.first_sequence);
         if segment.first_sequence + (notes.len() as u64) <= segment.last_sequence {
             return Err(JournalError::Damaged { sequence: segment.first_sequence + notes.len() as u64 });
@@ -453,7 +431,7 @@ impl Segments {
                 }
                 self.open = None;
             }
-            remove_durably(&segment.path).map_err(JournalError::File)?;
+            remove_durably(&segment.path)?;
             self.segments.pop_front();
         }
         Ok(())
@@ -462,19 +440,7 @@ impl Segments {
 
 /// For `plantao_node::fuzzing`: decodes the valid notes at the start of a segment, and returns them with their length in bytes.
 pub fn decode_for_fuzzing(bytes: &[u8], first: u64, cipher: JournalCipher) -> (Vec<ReadNote>, usize) {
-    let segments = Segments {
-        directory: PathBuf::new(),
-        cipher,
-        bytes_max: 0,
-        segments: VecDeque::new(),
-        open: None,
-        recent: VecDeque::new(),
-        last_sequence: 0,
-        last_at_open: 0,
-        broken: false,
-        truncated_tail: None,
-    };
-    segments.decode_notes(bytes, first)
+    Segments::empty(cipher).decode_notes(bytes, first)
 }
 
 /// Encodes one note as a record of a segment.
@@ -490,15 +456,18 @@ fn trim_preallocation(bytes: &[u8]) -> &[u8] {
     bytes.get(..end).unwrap_or_default()
 }
 
+/// Splits off the first record if its length and its checksum are valid. Returns its frame, and the bytes after it.
+fn split_record(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = bytes.split_first_chunk()?;
+    let (stored_checksum, body) = rest.split_first_chunk()?;
+    let length = u32::from_be_bytes(*length);
+    let (frame, after) = body.split_at_checked(length as usize).filter(|_| length <= FRAME_BYTES_MAX)?;
+    (u32::from_be_bytes(*stored_checksum) == checksum(length, frame)).then_some((frame, after))
+}
+
 /// Whether a record with a valid checksum starts anywhere in `bytes`.
 fn contains_valid_frame(bytes: &[u8]) -> bool {
-    (0..bytes.len()).any(|from| {
-        let Some((head, body)) = bytes.get(from..).and_then(|rest| rest.split_first_chunk::<8>()) else { return false };
-        let [l0, l1, l2, l3, c0, c1, c2, c3] = *head;
-        let length = u32::from_be_bytes([l0, l1, l2, l3]);
-        let frame = body.get(..length as usize).filter(|frame| (1..=FRAME_BYTES_MAX as usize).contains(&frame.len()));
-        frame.is_some_and(|frame| u32::from_be_bytes([c0, c1, c2, c3]) == checksum(length, frame))
-    })
+    (0..bytes.len()).any(|from| bytes.get(from..).and_then(split_record).is_some_and(|(frame, _)| !frame.is_empty()))
 }
 
 fn checksum(length: u32, frame: &[u8]) -> u32 {

@@ -6,17 +6,14 @@ use crate::drafts::hidden_fields::HiddenFields;
 use crate::pipeline::provisional::draft_properties::patient_of;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer};
 use crate::pipeline::provisional::forecast::Forecast;
-use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope};
-use crate::pipeline::{Caller, DeadlineAndNow, Draft, Error};
+use crate::pipeline::{Caller, DeadlineAndNow, Draft, Error, Result};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate};
-use plantao_node_rules::clinic::provisional::OutboxAction;
-use plantao_node_rules::clinic::provisional::{RequestOrigin, VERSION_MIN};
+use plantao_node_rules::clinic::provisional::{OutboxAction, RequestOrigin, VERSION_MIN};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::DeliveryState;
@@ -56,7 +53,7 @@ impl OutboxRequests<'_> {
         &self,
         caller: &Caller,
         prepared: PreparedWrite,
-    ) -> Result<OutboxAcceptResult, Error> {
+    ) -> Result<OutboxAcceptResult> {
         if !caller.accepts_provisional {
             return Ok(OutboxAcceptResult::NotQueued(Box::new(prepared)));
         }
@@ -69,23 +66,20 @@ impl OutboxRequests<'_> {
         // A separate task does the work, so a disconnecting client cannot leave a request on the disk that the queue lacks.
         let requests = self.without_forecast();
         let certificate = caller.leaf.serial.clone();
-        work::spawn(async move { OutboxRequests::new(&requests).accept_write(prepared, certificate).await })
-            .await
-            .map_err(|_| Error::Unknown)?
+        let accepting =
+            work::spawn(async move { OutboxRequests::new(&requests).accept_write(prepared, certificate).await });
+        accepting.await.map_err(|_| Error::Unknown)?
     }
 
     /// Fails at once instead of waiting for a leader, if the caller opts in and this node is cut off.
-    pub fn require_majority(&self, caller: &Caller) -> Result<(), Error> {
-        if self.with_view_for(caller).skips_leader() && MajorityStatus::new(self).is_cut_off() {
-            Err(Error::NeedsMajority)
-        } else {
-            Ok(())
-        }
+    pub fn require_majority(&self, caller: &Caller) -> Result<()> {
+        let is_cut_off = self.with_view_for(caller).skips_leader() && self.majority().is_cut_off();
+        if is_cut_off { Err(Error::NeedsMajority) } else { Ok(()) }
     }
 
     /// Passes a write on to the log. It translates the version first, because a form may still carry a provisional version whose
     /// request has been delivered.
-    fn decline_to_queue(&self, mut prepared: PreparedWrite) -> Result<OutboxAcceptResult, Error> {
+    fn decline_to_queue(&self, mut prepared: PreparedWrite) -> Result<OutboxAcceptResult> {
         if let Some(((_, object), seen)) = prepared.draft.action_and_object().zip(prepared.draft.seen_version())
             && let Some(maker) = self.request_of_version(object, seen)
             && let Some(version) = self.without_forecast().version_produced_by_request(maker)?
@@ -95,7 +89,7 @@ impl OutboxRequests<'_> {
         Ok(OutboxAcceptResult::NotQueued(Box::new(prepared)))
     }
 
-    async fn accept_write(&self, prepared: PreparedWrite, certificate: String) -> Result<OutboxAcceptResult, Error> {
+    async fn accept_write(&self, prepared: PreparedWrite, certificate: String) -> Result<OutboxAcceptResult> {
         let _accepting = self.outbox().accept_lock.lock().await;
         if let Some(written) = self.answer_for_retry(prepared.header.request_id, prepared.tag)? {
             return Ok(OutboxAcceptResult::Answered(written));
@@ -110,19 +104,15 @@ impl OutboxRequests<'_> {
             }
             let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
             let requests = self.with_forecast(&forecast);
-            answer = match OutboxRequests::new(&requests)
-                .check_and_append(&forecast, &prepared, unit, object, certificate)
-                .await
-            {
-                Err(Error::Rejected(rejection, _)) => {
-                    Some(OutboxRequests::new(&requests).rejected_result(object, rejection, &prepared))
-                }
+            let outbox = OutboxRequests::new(&requests);
+            answer = match outbox.check_and_append(&forecast, &prepared, unit, object, certificate).await {
+                Err(Error::Rejected(rejection, _)) => Some(outbox.rejected_result(object, rejection, &prepared)),
                 other => other?,
             };
         }
         match answer {
             Some(written) => Ok(OutboxAcceptResult::Answered(written)),
-            None if MajorityStatus::new(self).is_cut_off() => Err(Error::NeedsMajority),
+            None if self.majority().is_cut_off() => Err(Error::NeedsMajority),
             None => self.decline_to_queue(prepared),
         }
     }
@@ -135,10 +125,10 @@ impl OutboxRequests<'_> {
         unit: UnitId,
         object: Object,
         certificate: String,
-    ) -> Result<Option<WriteResult>, Error> {
+    ) -> Result<Option<WriteResult>> {
         let PreparedWrite { header, tag, actor, .. } = *prepared;
         // The index is read before the stored outcomes are checked, so a copy applied in between is found in the audit trail.
-        let since_index = self.consensus().applied_progress().index;
+        let since_index = self.applied_index();
         let mut draft = prepared.draft.clone();
         if let Draft::Patient { content, .. } = &mut draft {
             content.clear_empty_fields();
@@ -151,11 +141,11 @@ impl OutboxRequests<'_> {
         if let Some(written) = self.translate_to_cluster_time(&mut request).await? {
             return Ok(Some(written));
         }
-        request.proposed_at = MajorityStatus::new(self).time_for_expiry_check(request.not_after);
+        request.proposed_at = self.majority().time_for_expiry_check(request.not_after);
         match retry_or_admission_refusal(&**self.state(), &request)? {
             None => {}
             Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),
-            Some(outcome) => return Ok(Some(WriteResult::new(outcome, self.consensus().applied_progress().index))),
+            Some(outcome) => return Ok(Some(WriteResult::new(outcome, self.applied_index()))),
         }
         if !stays_in_unit(self.view(), &request.command, unit)? {
             return Ok(None);
@@ -173,6 +163,7 @@ impl OutboxRequests<'_> {
         {
             *step = AuthStep::Fail;
         }
+        let key = if let Command::RegisterPatient(register) = request.command { Some(register.key) } else { None };
         let entry = OutboxEntry {
             origin: RequestOrigin { request: header.request_id, tag, unit, made_at: request.proposed_at, certificate },
             actor: request.actor,
@@ -180,11 +171,7 @@ impl OutboxRequests<'_> {
             not_after: request.not_after,
             since_index,
             after,
-            key: if let Command::RegisterPatient(RegisterPatient { key, .. }) = request.command {
-                Some(key)
-            } else {
-                None
-            },
+            key,
             answer,
             work: OutboxWork::Request(Box::new(draft)),
         };
@@ -197,7 +184,7 @@ impl OutboxRequests<'_> {
 
     /// Answers a request that changed nothing. If its content differs, the cluster would silently keep the stored content.
     /// Delivery would turn that into a pending item, so the request is rejected now.
-    fn answer_no_op_write(&self, draft: &Draft, object: Object, version: u32) -> Result<ProvisionalAnswer, Error> {
+    fn answer_no_op_write(&self, draft: &Draft, object: Object, version: u32) -> Result<ProvisionalAnswer> {
         if Drafts::new(self).matches_stored_content(draft)? == Some(false) {
             return Err(Error::Rejected(exists_rejection(object), 0));
         }
@@ -210,7 +197,7 @@ impl OutboxRequests<'_> {
         forecast: &Forecast,
         object: Object,
         draft: &mut Draft,
-    ) -> Result<Option<RequestId>, Error> {
+    ) -> Result<Option<RequestId>> {
         let Some(seen) = draft.seen_version() else { return Ok(None) };
         if seen >= VERSION_MIN {
             let maker = self.request_of_version(object, seen);
@@ -232,10 +219,8 @@ impl OutboxRequests<'_> {
     }
 
     fn rejected_result(&self, object: Object, rejection: Rejection, prepared: &PreparedWrite) -> WriteResult {
-        let times = DeadlineAndNow {
-            not_after: prepared.header.not_after,
-            now: MajorityStatus::new(self).provisional_timestamp(),
-        };
+        let times =
+            DeadlineAndNow { not_after: prepared.header.not_after, now: self.majority().provisional_timestamp() };
         let times = (rejection == Rejection::LifetimeTooLong).then_some(times);
         let rejection = match rejection {
             Rejection::StaleVersion { current } => {
@@ -247,42 +232,39 @@ impl OutboxRequests<'_> {
     }
 
     /// Returns the response for a retry of a request that is in this outbox, or that some outbox has delivered.
-    pub(super) fn answer_for_retry(&self, request: RequestId, tag: Tag) -> Result<Option<WriteResult>, Error> {
+    pub(super) fn answer_for_retry(&self, request: RequestId, tag: Tag) -> Result<Option<WriteResult>> {
         let reused = || WriteResult::provisional(Outcome::Rejected(Rejection::RequestIdReused));
         // The queue is read before the results, because a request leaves the queue only after it has a result.
         if let Some(waiting) = self.outbox().queue().get(request) {
             return Ok(Some(if waiting.entry.origin.tag == tag { stored_answer(&waiting) } else { reused() }));
         }
         let Some(result) = rows::delivery_result(&**self.state(), request)? else { return Ok(None) };
-        let index = self.consensus().applied_progress().index;
+        let index = self.applied_index();
         Ok(Some(match result.state {
             _ if result.tag != tag => reused(),
             DeliveryState::Confirmed { version } => {
                 WriteResult::new(Outcome::Confirmed { version, changed: true, node: None }, index)
             }
-            DeliveryState::Refused { .. } => WriteResult::new(Outcome::Rejected(Rejection::SignInRefused), index),
+            DeliveryState::Refused { .. } => WriteResult::rejected(Rejection::SignInRefused, index),
             DeliveryState::Held { .. } | DeliveryState::Resolved | DeliveryState::Discarded => {
                 WriteResult::provisional(Outcome::Confirmed { version: VERSION_MIN, changed: true, node: None })
             }
         }))
     }
 
-    fn check_outbox_room(&self, entry: &OutboxEntry) -> Result<(), Error> {
+    fn check_outbox_room(&self, entry: &OutboxEntry) -> Result<()> {
         let queue = self.outbox().queue();
-        match entry.is_change() {
-            true if self.has_bad_disk() => Err(Error::OutboxFull { why: Phrase("request-on-disk-full-or-fails") }),
-            true if queue.is_full(&self.outbox().settings) => {
-                Err(Error::OutboxFull { why: Phrase("request-reached-limit") })
-            }
-            false if queue.sign_in_count() >= SIGN_INS_MAX => {
-                Err(Error::OutboxFull { why: Phrase("request-holds-too-many-sign-ins") })
-            }
-            _ => Ok(()),
-        }
+        let why = match entry.is_change() {
+            true if self.has_bad_disk() => Phrase("request-on-disk-full-or-fails"),
+            true if queue.is_full(&self.outbox().settings) => Phrase("request-reached-limit"),
+            false if queue.sign_in_count() >= SIGN_INS_MAX => Phrase("request-holds-too-many-sign-ins"),
+            _ => return Ok(()),
+        };
+        Err(Error::OutboxFull { why })
     }
 
     /// Encrypts an entry and syncs it at the next position. The caller must hold `accept_lock`, and add the entry to the queue.
-    pub(super) async fn append_entry(&self, entry: OutboxEntry) -> Result<Arc<QueuedEntry>, Error> {
+    pub(super) async fn append_entry(&self, entry: OutboxEntry) -> Result<Arc<QueuedEntry>> {
         let bytes = self.encrypt_entry(&entry)?;
         let position = {
             let mut queue = self.outbox().queue();

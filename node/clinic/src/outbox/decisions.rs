@@ -5,10 +5,11 @@
 
 use crate::pipeline::clock_ahead::was_decided_by_rules;
 use crate::pipeline::provisional::queue::QueuedEntry;
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Error, Requests, Result};
 use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{AuditStart, PAGE_ROWS_MAX};
-use plantao_node_rules::{Outcome, Rejection, RequestId, View, ViewFault, rows};
+use plantao_node_rules::{Outcome, Rejection, RequestId, View, rows};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -47,7 +48,7 @@ impl AuditOutcomeSearch {
         requests: &Requests,
         waiting: &QueuedEntry,
         index: u64,
-    ) -> Result<Option<RuleDecision>, Error> {
+    ) -> Result<Option<RuleDecision>> {
         let request = waiting.entry.origin.request;
         if !self.sought.contains_key(&request) {
             let queue = requests.outbox().queue();
@@ -62,7 +63,7 @@ impl AuditOutcomeSearch {
         Ok(self.sought.get(&request).and_then(|(_, decision)| *decision))
     }
 
-    fn scan_audit_trail(&mut self, view: &dyn View, index: u64) -> Result<(), ViewFault> {
+    fn scan_audit_trail(&mut self, view: &dyn View, index: u64) -> ViewResult {
         let mut from = AuditStart::Index(self.index.saturating_add(1));
         loop {
             let page = rows::audit_entries(view, from, index.saturating_add(1), PAGE_ROWS_MAX)?;

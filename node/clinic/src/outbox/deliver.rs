@@ -15,19 +15,17 @@ use super::decisions::{AuditOutcomeSearch, RuleDecision};
 use crate::pipeline::batch::EntryBudget;
 use crate::pipeline::clock_ahead::was_decided_by_rules;
 use crate::pipeline::provisional::entry::OutboxEntry;
-use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
-use crate::pipeline::{Draft, Error, Requests, node_envelope, propose_as_node};
+use crate::pipeline::{Draft, Error, Requests, Result, add_ms, node_actor, node_envelope};
 use plantao_net::identity::Identity;
 use plantao_node_raft::consensus::AppliedProgress;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::provisional::ServeUnit;
-use plantao_node_rules::codec;
 use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
 use plantao_node_rules::model::outcome::Field;
 use plantao_node_rules::rows::{DeliveryState, KeyOwner, WrappedKey};
-use plantao_node_rules::{Changes, ClusterTime, Command, Envelope, PatientId, Rejection, rows};
+use plantao_node_rules::{Changes, Command, Envelope, PatientId, Rejection, codec, rows};
 use plantao_node_store::outbox::OutboxFiles;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -44,13 +42,8 @@ const FORECAST_AGE_MIN: Duration = Duration::from_millis(500);
 
 /// Delivers requests and keeps the forecast fresh, for as long as the node runs.
 pub async fn deliver_requests(requests: Requests, identity: Identity) {
-    let mut deliverer = OutboxDeliverer {
-        requests,
-        identity,
-        decisions: AuditOutcomeSearch::default(),
-        rebuild_at: Instant::now(),
-        forecast_keys: BTreeMap::new(),
-    };
+    let (decisions, forecast_keys) = Default::default();
+    let mut deliverer = OutboxDeliverer { requests, identity, decisions, rebuild_at: Instant::now(), forecast_keys };
     let mut warned: Option<Instant> = None;
     // A node without the root key cannot read its outbox, but must still report that the outbox is not empty.
     let has_files = deliverer.requests.outbox().with_files_blocking(OutboxFiles::has_requests).await.unwrap_or(false);
@@ -62,8 +55,7 @@ pub async fn deliver_requests(requests: Requests, identity: Identity) {
                 drop(timeout(CHECK_INTERVAL, deliverer.requests.outbox().wake_delivery.notified()).await)
             }
             Err(error) => {
-                let is_link = matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown);
-                if !is_link && warned.is_none_or(|at| at.elapsed() >= WARN_INTERVAL) {
+                if !error.is_transient() && warned.is_none_or(|at| at.elapsed() >= WARN_INTERVAL) {
                     warn!(%error, code = error.code(), "provisional work is not delivered yet");
                     warned = Some(Instant::now());
                 }
@@ -88,14 +80,14 @@ struct OutboxDeliverer {
 }
 
 impl OutboxDeliverer {
-    async fn deliver_next(&mut self) -> Result<DeliveryStep, Error> {
+    async fn deliver_next(&mut self) -> Result<DeliveryStep> {
         let requests = self.requests.clone();
         if requests.keyring().is_sealed() {
             return Ok(DeliveryStep::Idle);
         }
         OutboxRequests::new(&requests).maintain_outbox_files().await?;
         self.refresh_forecast().await?;
-        if !MajorityStatus::new(&requests).has_majority() {
+        if !requests.majority().has_majority() {
             return Ok(DeliveryStep::Idle);
         }
         let next = requests.outbox().queue().requests.values().next().cloned();
@@ -127,13 +119,13 @@ impl OutboxDeliverer {
         self.requests.consensus().reachability().set_has_undelivered_work(has_work, Instant::now().into_std());
     }
 
-    async fn refresh_forecast(&mut self) -> Result<(), Error> {
+    async fn refresh_forecast(&mut self) -> Result<()> {
         let (forecast, is_drained) = {
             let queue = self.requests.outbox().queue();
             (queue.forecast.clone(), queue.requests.is_empty())
         };
         let Some(forecast) = forecast else { return Ok(()) };
-        let has_moved = forecast.index != self.requests.consensus().applied_progress().index;
+        let has_moved = forecast.index != self.requests.applied_index();
         let has_ended = is_drained && forecast.has_requests();
         if has_ended || (has_moved && Instant::now() >= self.rebuild_at) {
             let began = Instant::now();
@@ -148,7 +140,7 @@ impl OutboxDeliverer {
     }
 
     /// Proposes the first waiting requests as one batch, if there are several that can go together.
-    async fn send_first_batch(&mut self) -> Result<(), Error> {
+    async fn send_first_batch(&mut self) -> Result<()> {
         let requests = self.requests.clone();
         let first = Vec::from_iter(requests.outbox().queue().requests.values().take(Batch::PARTS_MAX).cloned());
         let mut room = EntryBudget::default();
@@ -168,9 +160,7 @@ impl OutboxDeliverer {
             run.push(delivery);
         }
         let [first, _, ..] = &run[..] else { return Ok(()) };
-        let now = requests.consensus().cluster_time();
-        let entropy = requests.entropy();
-        let outer = node_envelope(requests.node(), first.actor, first.command.clone(), now, entropy);
+        let outer = requests.one_time_envelope(first.actor, first.command.clone());
         let batch =
             Batch { grouping: BatchGrouping::Each, parts: run.into_iter().map(BatchPart::request_from).collect() };
         let answer = requests.propose_batch(&outer, batch).await?.pop().ok_or(Error::Unknown)?;
@@ -178,7 +168,7 @@ impl OutboxDeliverer {
     }
 
     /// Returns the envelope for a request that the cluster has never decided, or `None` if it must be delivered on its own.
-    async fn batchable_envelope(&mut self, waiting: &QueuedEntry) -> Result<Option<Envelope>, Error> {
+    async fn batchable_envelope(&mut self, waiting: &QueuedEntry) -> Result<Option<Envelope>> {
         let requests = self.requests.clone();
         let entry = &waiting.entry;
         if rows::delivery_result(&**requests.state(), entry.origin.request)?.is_some() {
@@ -198,7 +188,7 @@ impl OutboxDeliverer {
 
     /// Returns the draft with the real version that it builds on. If the request that was to create that version was not
     /// confirmed, returns that request's delivery state, if any.
-    fn draft_with_real_version(&self, entry: &OutboxEntry) -> Result<Result<Draft, Option<DeliveryState>>, Error> {
+    fn draft_with_real_version(&self, entry: &OutboxEntry) -> Result<Result<Draft, Option<DeliveryState>>> {
         let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
         if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
             match rows::delivery_result(&**self.requests.state(), after)?.map(|row| row.state) {
@@ -210,18 +200,14 @@ impl OutboxDeliverer {
     }
 
     /// Delivers one request, and returns once this node's rows have its result.
-    async fn deliver_request(&mut self, waiting: &Arc<QueuedEntry>, entry: &OutboxEntry) -> Result<(), Error> {
+    async fn deliver_request(&mut self, waiting: &Arc<QueuedEntry>, entry: &OutboxEntry) -> Result<()> {
         let requests = self.requests.clone();
+        let outbox = OutboxRequests::new(&requests);
         let draft = match self.draft_with_real_version(entry)? {
             Ok(draft) => draft,
             Err(failed) => {
-                return OutboxRequests::new(&requests)
-                    .record_verdict(
-                        &self.identity,
-                        entry,
-                        OutboxRequests::new(&requests).hold_dependent_as_pending(entry, failed)?,
-                    )
-                    .await;
+                let verdict = outbox.hold_dependent_as_pending(entry, failed)?;
+                return outbox.record_verdict(&self.identity, entry, verdict).await;
             }
         };
         let decision = match self.get_or_propose_decision(waiting, entry, &draft).await {
@@ -231,14 +217,12 @@ impl OutboxDeliverer {
         if rows::delivery_result(&**requests.state(), entry.origin.request)?.is_some() {
             return Ok(());
         }
-        let verdict = match OutboxRequests::new(&requests).verdict_for_delivery(entry, &draft, decision) {
+        let verdict = match outbox.verdict_for_delivery(entry, &draft, decision) {
             // The cluster's stored content cannot be decrypted. The request is held, so it does not block later ones.
-            Err(error) if error.is_permanent() => {
-                OutboxRequests::new(&requests).hold_as_pending(entry, error.code(), None)?
-            }
+            Err(error) if error.is_permanent() => outbox.hold_as_pending(entry, error.code(), None)?,
             other => other?,
         };
-        OutboxRequests::new(&requests).record_verdict(&self.identity, entry, verdict).await
+        outbox.record_verdict(&self.identity, entry, verdict).await
     }
 
     async fn get_or_propose_decision(
@@ -246,17 +230,14 @@ impl OutboxDeliverer {
         waiting: &QueuedEntry,
         entry: &OutboxEntry,
         draft: &Draft,
-    ) -> Result<RuleDecision, Error> {
+    ) -> Result<RuleDecision> {
         let requests = self.requests.clone();
         let progress = requests.consensus().applied_progress();
         let now = requests.consensus().cluster_time();
+        let outbox = OutboxRequests::new(&requests);
         let decision = match self.earlier_decision(waiting, entry, progress).await? {
             Some(decision) => decision,
-            None => {
-                OutboxRequests::new(&requests)
-                    .propose_and_apply(self.delivery_envelope(entry, draft.clone(), progress).await?)
-                    .await?
-            }
+            None => outbox.propose_and_apply(self.delivery_envelope(entry, draft.clone(), progress).await?).await?,
         };
         // A rejection as a duplicate was the outcome of a copy from before the cut. A delivery registers the patient anyway.
         let duplicate = Rejection::Duplicate { patient: PatientId::default(), token: Default::default() };
@@ -264,9 +245,9 @@ impl OutboxDeliverer {
         let old_key = Rejection::Invalid { field: Field::Content };
         let is_mended = [duplicate, old_key].iter().any(|it| decision == (RuleDecision::Refused { code: it.code() }));
         if matches!(draft, Draft::Patient { .. }) && is_mended {
-            let command = OutboxRequests::new(&requests).build_delivery(entry, draft.clone(), now).await?.command;
+            let command = outbox.build_delivery(entry, draft.clone(), now).await?.command;
             let again = node_envelope(requests.node(), entry.actor, command, now, requests.entropy());
-            return OutboxRequests::new(&requests).propose_and_apply(again).await;
+            return outbox.propose_and_apply(again).await;
         }
         Ok(decision)
     }
@@ -277,7 +258,7 @@ impl OutboxDeliverer {
         waiting: &QueuedEntry,
         entry: &OutboxEntry,
         progress: AppliedProgress,
-    ) -> Result<Option<RuleDecision>, Error> {
+    ) -> Result<Option<RuleDecision>> {
         let is_searched = entry.origin.request == waiting.entry.origin.request && !planted(Bug::TrailNotSearched);
         if is_searched { self.decisions.find_decision(&self.requests, waiting, progress.index).await } else { Ok(None) }
     }
@@ -288,7 +269,7 @@ impl OutboxDeliverer {
         entry: &OutboxEntry,
         draft: Draft,
         progress: AppliedProgress,
-    ) -> Result<Envelope, Error> {
+    ) -> Result<Envelope> {
         let now = self.requests.consensus().cluster_time();
         let is_alive = (progress.time..=add_ms(now, Envelope::AHEAD_MS_MAX)).contains(&entry.not_after);
         let not_after = if is_alive { entry.not_after } else { add_ms(now, Envelope::LIFETIME_MS / 2) };
@@ -310,21 +291,20 @@ impl OutboxDeliverer {
     }
 
     /// Announces this node's home unit. Other nodes must know it, to warn before they book for that unit.
-    async fn announce_served_unit(&self) -> Result<(), Error> {
+    async fn announce_served_unit(&self) -> Result<()> {
         let requests = &self.requests;
         let view = &**self.requests.state();
         let named = requests.outbox().settings.unit.as_deref();
         let unit = named.map(|slug| rows::unit_by_slug(view, slug)).transpose()?.flatten();
         if rows::declared_served_unit(view, requests.node())? != unit {
-            let written = propose_as_node(requests, &self.identity, Command::ServeUnit(ServeUnit(unit))).await?;
-            requests.wait_until_applied(written).await?.confirmed_version()?;
+            requests.propose_confirmed(node_actor(&self.identity), Command::ServeUnit(ServeUnit(unit))).await?;
         }
         Ok(())
     }
 }
 
 impl OutboxRequests<'_> {
-    async fn propose_and_apply(&self, envelope: Envelope) -> Result<RuleDecision, Error> {
+    async fn propose_and_apply(&self, envelope: Envelope) -> Result<RuleDecision> {
         match RuleDecision::from(&self.wait_until_applied(self.propose(envelope).await?).await?.outcome) {
             // An expiry is not a decision. Its entry has advanced cluster time, so the next attempt gets a new time limit.
             RuleDecision::Refused { code }
@@ -336,7 +316,7 @@ impl OutboxRequests<'_> {
         }
     }
 
-    pub(crate) fn count_delivered(&self, entry: &OutboxEntry) -> Result<(), Error> {
+    pub(crate) fn count_delivered(&self, entry: &OutboxEntry) -> Result<()> {
         let result = rows::delivery_result(&**self.state(), entry.origin.request)?.ok_or(Error::Unknown)?;
         let round = &mut self.outbox().majority_contact().round;
         match result.state {
@@ -346,8 +326,4 @@ impl OutboxRequests<'_> {
         }
         Ok(())
     }
-}
-
-fn add_ms(time: ClusterTime, by_ms: i64) -> ClusterTime {
-    ClusterTime::saturating_from_millis(time.millis().saturating_add(by_ms))
 }

@@ -2,19 +2,18 @@
 
 use super::OutboxRequests;
 use super::accept::disk_error;
-use crate::pipeline::Error;
+use crate::pipeline::Result;
 use plantao_node_rules::rows;
 use plantao_node_rules::rows::DeliveryState;
-use plantao_node_store::outbox::OutboxFileName;
+use plantao_node_store::outbox::{OutboxFileName, OutboxFiles};
 use std::ops::Bound::{Excluded, Unbounded};
 
 impl OutboxRequests<'_> {
     /// Returns the file name of the request that follows `after`, and the names of its parts.
     pub fn next_outbox_file(&self, after: Option<OutboxFileName>) -> Option<(OutboxFileName, Vec<OutboxFileName>)> {
-        let from = if let Some(OutboxFileName::Request { position, request }) = after {
-            Excluded((position, request))
-        } else {
-            Unbounded
+        let from = match after {
+            Some(OutboxFileName::Request { position, request }) => Excluded((position, request)),
+            _ => Unbounded,
         };
         let queue = self.outbox().queue();
         let firsts = [&queue.requests, &queue.files].map(|all| all.range((from, Unbounded)).next());
@@ -25,7 +24,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Reads an outbox file. Returns `None` if no copy of it can be decrypted, so that damage never replaces a good backup.
-    pub async fn read_outbox_file(&self, name: OutboxFileName) -> Result<Option<Vec<u8>>, Error> {
+    pub async fn read_outbox_file(&self, name: OutboxFileName) -> Result<Option<Vec<u8>>> {
         let (this, Some(waiting)) = (self.requests.clone(), self.outbox().queue().get(name.request())) else {
             return Ok(None);
         };
@@ -35,20 +34,15 @@ impl OutboxRequests<'_> {
                 .is_ok(),
             _ => matches!(this.decrypt_entry(bytes), Ok(Ok(_))),
         };
-        self.outbox()
-            .with_files_blocking(move |files| files.read(name, |bytes| Some(bytes).filter(&opens)))
-            .await?
-            .map_err(disk_error)
+        let read = move |files: &OutboxFiles| files.read(name, |bytes| Some(bytes).filter(&opens));
+        self.outbox().with_files_blocking(read).await?.map_err(disk_error)
     }
 
     /// Whether the cluster has the request. A held or approved file is not delivered: only its parts have its bytes.
-    pub fn is_delivered(&self, name: OutboxFileName) -> Result<bool, Error> {
+    pub fn is_delivered(&self, name: OutboxFileName) -> Result<bool> {
         let result = rows::delivery_result(&**self.state(), name.request())?;
-        Ok(result.is_some_and(|row| {
-            !matches!(
-                (name, row.state),
-                (OutboxFileName::Part { .. }, DeliveryState::Held { .. } | DeliveryState::Resolved)
-            )
-        }))
+        let is_part = matches!(name, OutboxFileName::Part { .. });
+        Ok(result
+            .is_some_and(|row| !is_part || !matches!(row.state, DeliveryState::Held { .. } | DeliveryState::Resolved)))
     }
 }

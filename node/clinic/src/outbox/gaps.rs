@@ -3,8 +3,7 @@
 use super::OutboxRequests;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::provisional::entry::OutboxEntry;
-use crate::pipeline::provisional::majority::MajorityStatus;
-use crate::pipeline::{Draft, Error};
+use crate::pipeline::{Draft, Result};
 use plantao_net::time::signed_millis;
 use plantao_node_rules::clinic::provisional::PendingItemTopic;
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, PendingRow};
@@ -54,7 +53,7 @@ pub enum ResponseGap {
 
 impl OutboxRequests<'_> {
     /// Checks the pending items of all units, because an allergy that was corrected in one unit matters in every unit.
-    pub(crate) fn pending_warnings(&self, patient: PatientId) -> Result<PendingItemChartGaps, Error> {
+    pub(crate) fn pending_warnings(&self, patient: PatientId) -> Result<PendingItemChartGaps> {
         let own = rows::merged_registrations(self.view(), patient)?;
         let mut warnings = PendingItemChartGaps::default();
         let mut after = None;
@@ -78,21 +77,19 @@ impl OutboxRequests<'_> {
     }
 
     /// For a pending item about a registration, returns the other patient who has the CPF that the unit entered.
-    fn holder_of_corrected_cpf(&self, item: &PendingRow) -> Result<Option<PatientId>, Error> {
+    fn holder_of_corrected_cpf(&self, item: &PendingRow) -> Result<Option<PatientId>> {
         if item.topic != PendingItemTopic::Patient {
             return Ok(None);
         }
         let last = rows::pending_requests(self.view(), item.id)?.pop();
-        match default_if_erased(last.map(|step| self.decrypt_pending_step(&step)).transpose())?
-            .as_ref()
-            .and_then(OutboxEntry::draft)
-        {
+        let last = default_if_erased(last.map(|step| self.decrypt_pending_step(&step)).transpose())?;
+        match last.as_ref().and_then(OutboxEntry::draft) {
             Some(Draft::AmendPatient { id, content, .. }) => self.other_patient_with_cpf(*id, &content.cpf),
             _ => Ok(None),
         }
     }
 
-    pub(crate) fn other_patient_with_cpf(&self, patient: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
+    pub(crate) fn other_patient_with_cpf(&self, patient: PatientId, cpf: &str) -> Result<Option<PatientId>> {
         if cpf.is_empty() {
             return Ok(None);
         }
@@ -106,11 +103,11 @@ impl OutboxRequests<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn gaps_of_cluster(&self, of_unit: Option<UnitId>) -> Result<Vec<ResponseGap>, Error> {
+    pub fn gaps_of_cluster(&self, of_unit: Option<UnitId>) -> Result<Vec<ResponseGap>> {
         let now = self.consensus().cluster_time().millis();
         let ago = |ms: i64| ClusterTime::saturating_from_millis(now.saturating_sub(ms));
         if self.is_isolated_from_peers() {
-            return Ok(vec![ResponseGap::CutOff { since: ago(MajorityStatus::new(self).data_age_ms()) }]);
+            return Ok(vec![ResponseGap::CutOff { since: ago(self.majority().data_age_ms()) }]);
         }
         let silent = self.all_silent_units()?;
         let mut gaps = Vec::new();

@@ -1,12 +1,12 @@
 //! Keeps the queue and the disk in step: loads the outbox at a start, imports another outbox, and removes delivered requests.
 
 use super::parts::FileParts;
+use super::verdict::lost_work_note;
 use super::{MirrorState, OutboxRequests, accept};
-use crate::pipeline::Error;
 use crate::pipeline::provisional::derived_request_id;
 use crate::pipeline::provisional::entry::{EntryDecryptError, OutboxEntry};
-use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
+use crate::pipeline::{Error, Result};
 use bytes::Bytes;
 use plantao_net::identity::Identity;
 use plantao_node_base::work;
@@ -47,7 +47,7 @@ impl OutboxRequests<'_> {
     ///
     /// # Errors
     /// The directory cannot be read, or this node does not have its keys and rows yet.
-    pub async fn load_outbox(&self) -> Result<(), Error> {
+    pub async fn load_outbox(&self) -> Result<()> {
         let accept_lock = self.outbox().accept_lock.lock().await;
         let requests = self.requests.clone();
         let unqueued =
@@ -70,7 +70,7 @@ impl OutboxRequests<'_> {
         Ok(())
     }
 
-    fn read_files(&self, files: &OutboxFiles) -> Result<UnqueuedFiles, Error> {
+    fn read_files(&self, files: &OutboxFiles) -> Result<UnqueuedFiles> {
         let names = files.load_file_names().map_err(accept::disk_error)?;
         let mut unqueued = UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() };
         let mut kept_requests = BTreeSet::new();
@@ -103,7 +103,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Reads an entry. Returns `None` if no copy of its file can be decrypted.
-    fn read_entry(&self, files: &OutboxFiles, name: OutboxFileName) -> Result<Option<(OutboxEntry, usize)>, Error> {
+    fn read_entry(&self, files: &OutboxFiles, name: OutboxFileName) -> Result<Option<(OutboxEntry, usize)>> {
         let opened = files.read(name, |bytes| match self.decrypt_entry(&bytes) {
             Ok(Ok(entry)) => (entry.origin.request == name.request()).then_some(Ok((entry, bytes.len()))),
             Ok(Err(EntryDecryptError::UnknownUnit)) if self.may_local_rows_lag() => {
@@ -117,11 +117,11 @@ impl OutboxRequests<'_> {
 
     /// Whether this node's rows may still lag. A node that has just joined finds its predecessor's mirror before it has any row.
     fn may_local_rows_lag(&self) -> bool {
-        !MajorityStatus::new(self).has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
+        !self.majority().has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
     }
 
     /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
-    pub(super) async fn maintain_outbox_files(&self) -> Result<(), Error> {
+    pub(super) async fn maintain_outbox_files(&self) -> Result<()> {
         let is_failing = self.outbox().files.mirror_state() == MirrorState::Failing
             && self.outbox().queue().take_mirror_retry_turn();
         let has_more = is_failing && self.outbox().with_files_blocking(OutboxFiles::resync_mirror).await?;
@@ -133,7 +133,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Sets aside each file that cannot be decrypted, and opens a pending item which says that work may be lost.
-    pub(super) async fn report_damaged_files(&self, identity: &Identity) -> Result<(), Error> {
+    pub(super) async fn report_damaged_files(&self, identity: &Identity) -> Result<()> {
         let Some(name) = self.outbox().queue().damaged.first().copied() else { return Ok(()) };
         let view = &**self.state();
         let now = self.consensus().cluster_time();
@@ -142,20 +142,10 @@ impl OutboxRequests<'_> {
             error!(file = %name, "a request in the outbox is damaged, or of another cluster; it is set aside");
             // The item gets a derived id, so that a good copy of the request can still be imported.
             let id = derived_request_id("damaged", &[name.request().as_bytes()]);
-            let written_at = self
-                .outbox()
-                .with_files_blocking(move |files| files.file_modified_at(name))
-                .await?
-                .unwrap_or(now)
-                .min(now);
-            self.report_lost_work(
-                identity,
-                id,
-                Object::Node(self.node()),
-                unit,
-                Interval { start: written_at, end: written_at },
-            )
-            .await?;
+            let modified_at = self.outbox().with_files_blocking(move |files| files.file_modified_at(name)).await?;
+            let written_at = modified_at.unwrap_or(now).min(now);
+            let period = Interval { start: written_at, end: written_at };
+            self.propose_delivery_note(identity, lost_work_note(id, Object::Node(self.node()), unit, period)).await?;
         }
         let position = self.outbox().queue().last_position;
         let set_aside =
@@ -167,7 +157,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Removes an entry from the outbox once the cluster has its result.
-    pub(crate) async fn remove_delivered(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
+    pub(crate) async fn remove_delivered(&self, waiting: &Arc<QueuedEntry>) -> Result<()> {
         let name = waiting.file_name();
         let request = waiting.entry.origin.request;
         let parts = waiting.entry.file().map_or(0, |file| file.part_count());
@@ -199,14 +189,13 @@ impl OutboxRequests<'_> {
     ///
     /// # Errors
     /// This node has no keys, or the outbox has no room.
-    pub async fn import_request(&self, request: Bytes, part: Bytes) -> Result<OutboxImportResult, Error> {
+    pub async fn import_request(&self, request: Bytes, part: Bytes) -> Result<OutboxImportResult> {
         let requests = self.without_forecast();
-        work::spawn(async move { OutboxRequests::new(&requests).import_entry(&request, part).await })
-            .await
-            .map_err(|_| Error::Unknown)?
+        let importing = work::spawn(async move { OutboxRequests::new(&requests).import_entry(&request, part).await });
+        importing.await.map_err(|_| Error::Unknown)?
     }
 
-    async fn import_entry(&self, request: &[u8], part: Bytes) -> Result<OutboxImportResult, Error> {
+    async fn import_entry(&self, request: &[u8], part: Bytes) -> Result<OutboxImportResult> {
         if self.keyring().is_sealed() || !self.outbox().queue().is_loaded {
             return Err(Error::Sealed);
         }
@@ -239,13 +228,12 @@ impl OutboxRequests<'_> {
                 next += 1;
             }
             if next < file.part_count() {
-                return Ok(OutboxImportResult::NeedsPart(
-                    OutboxFileName::Part { request: parts.request, number: next }.to_string(),
-                ));
+                let name = OutboxFileName::Part { request: parts.request, number: next };
+                return Ok(OutboxImportResult::NeedsPart(name.to_string()));
             }
         }
         // After a quorum recovery, the log may be shorter than that of the node that accepted the request.
-        let since_index = entry.since_index.min(self.consensus().applied_progress().index);
+        let since_index = entry.since_index.min(self.applied_index());
         let waiting = self.append_entry(OutboxEntry { since_index, ..entry }).await?;
         let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
         self.outbox().queue().arrivals.remove(&waiting.entry.origin.request);

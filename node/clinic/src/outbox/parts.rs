@@ -3,12 +3,11 @@
 
 use super::OutboxRequests;
 use super::accept::{disk_error, exists_rejection, stored_answer};
-use crate::pipeline::frames::FrameBinding;
+use crate::pipeline::frames::{FrameBinding, unit_binding};
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer, WaitingFile};
-use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::{IncomingParts, QueuedEntry};
 use crate::pipeline::provisional::state::OutboxState;
-use crate::pipeline::{Error, WriteResult};
+use crate::pipeline::{Error, Result, WriteResult};
 use bytes::Bytes;
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::clinic::consents;
@@ -47,23 +46,21 @@ impl FileParts {
     }
 
     fn binding(&self, number: u32) -> FrameBinding<'_> {
-        let owner = KeyOwner::Unit(self.unit).into();
-        let object = self.request.as_bytes();
-        FrameBinding { owner, object, version: number, kind: FrameKind::OutboxPart }
+        unit_binding(self.unit, self.request.as_bytes(), number, FrameKind::OutboxPart)
     }
 }
 
 impl OutboxRequests<'_> {
     /// Returns the actor in the role that may add this file, if the outbox accepts files now. `None` means that the file must use
     /// an ordinary upload.
-    pub(crate) fn provisional_file_actor(&self, actor: &Actor, image: &NewImage) -> Result<Option<Actor>, Error> {
+    pub(crate) fn provisional_file_actor(&self, actor: &Actor, image: &NewImage) -> Result<Option<Actor>> {
         let (state, unit) = self.outbox_state()?;
         let is_own = unit == Some(image.unit) && actor.unit.is_none_or(|own| own == image.unit);
         match state {
             _ if !self.skips_leader() || !state.can_accept() => Ok(None),
             OutboxState::CutOffTooLong => Err(Error::CutOffTooLong),
             _ if is_own => Ok(Some(self.actor_permitted_to(actor, image.category().module(), Action::Create)?)),
-            _ if MajorityStatus::new(self).is_cut_off() => Err(Error::NeedsMajority),
+            _ if self.majority().is_cut_off() => Err(Error::NeedsMajority),
             _ => Ok(None),
         }
     }
@@ -75,11 +72,9 @@ impl OutboxRequests<'_> {
         actor: &Actor,
         image: &NewImage,
         sha256: &[u8],
-    ) -> Result<Option<WriteResult>, Error> {
+    ) -> Result<Option<WriteResult>> {
         let refused = |rejection| Ok(Some(WriteResult::provisional(Outcome::Rejected(rejection))));
-        if let Some(rejection) =
-            image.upload_rejection(self.view(), MajorityStatus::new(self).provisional_timestamp(), actor)?
-        {
+        if let Some(rejection) = image.upload_rejection(self.view(), self.majority().provisional_timestamp(), actor)? {
             return refused(rejection);
         }
         let waiting = self.outbox().queue().get(request);
@@ -101,11 +96,11 @@ impl OutboxRequests<'_> {
         let unchanged = |version| Outcome::Confirmed { version, changed: false, node: None };
         Ok(Some(match row.is_in_outbox() {
             true => WriteResult::provisional(unchanged(VERSION_MIN)),
-            false => WriteResult::new(unchanged(1), self.consensus().applied_progress().index),
+            false => WriteResult::new(unchanged(1), self.applied_index()),
         }))
     }
 
-    pub(crate) fn is_same_file(&self, image: &NewImage, row: &rows::ImageRow, sha256: &[u8]) -> Result<bool, Error> {
+    pub(crate) fn is_same_file(&self, image: &NewImage, row: &rows::ImageRow, sha256: &[u8]) -> Result<bool> {
         if row.owner() != image.owner() {
             return Ok(false);
         }
@@ -119,13 +114,13 @@ impl OutboxRequests<'_> {
     }
 
     /// Writes one part. Part 0 restarts the file.
-    pub(crate) async fn write_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result<(), Error> {
+    pub(crate) async fn write_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result<()> {
         let _accepting = self.outbox().accept_lock.lock().await;
         self.store_part(parts, number, plaintext).await
     }
 
     /// Writes one part. The caller must hold `accept_lock`.
-    pub(super) async fn store_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result<(), Error> {
+    pub(super) async fn store_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result<()> {
         let is_waiting = self.outbox().queue().get(parts.request).is_some();
         if is_waiting || (number > 0 && number != self.next_missing_part(parts)) {
             return Err(Error::Busy);
@@ -136,16 +131,14 @@ impl OutboxRequests<'_> {
         let key = self.data_key_of(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         let name = OutboxFileName::Part { request: parts.request, number };
         let frame = self.encrypt(&key, parts.binding(number), plaintext);
-        self.outbox()
-            .with_files_blocking(move |files| files.write(name, frame.as_bytes()))
-            .await?
-            .map_err(disk_error)?;
+        let written = self.outbox().with_files_blocking(move |files| files.write(name, frame.as_bytes())).await?;
+        written.map_err(disk_error)?;
         let arrival = IncomingParts { bytes: parts.bytes, next: number + 1, touched: Instant::now() };
         self.outbox().queue().arrivals.insert(parts.request, arrival);
         Ok(())
     }
 
-    async fn check_room_for_file(&self, parts: &FileParts) -> Result<(), Error> {
+    async fn check_room_for_file(&self, parts: &FileParts) -> Result<()> {
         let free_bytes = self.outbox().with_files_blocking(|files| files.free_bytes()).await?;
         let queue = self.outbox().queue();
         let arriving =
@@ -161,19 +154,16 @@ impl OutboxRequests<'_> {
     }
 
     /// Reads a part from the outbox, or else from its mirror.
-    pub(crate) async fn read_part(&self, parts: &FileParts, number: u32) -> Result<Bytes, Error> {
+    pub(crate) async fn read_part(&self, parts: &FileParts, number: u32) -> Result<Bytes> {
         let requests = self.requests.clone();
         let parts = *parts;
         let name = OutboxFileName::Part { request: parts.request, number };
         let open = move |frame| OutboxRequests::new(&requests).decrypt_part(&parts, number, frame).ok();
-        self.outbox()
-            .with_files_blocking(move |files| files.read(name, open))
-            .await?
-            .map_err(disk_error)?
-            .ok_or(Error::Damaged)
+        let part = self.outbox().with_files_blocking(move |files| files.read(name, open)).await?;
+        part.map_err(disk_error)?.ok_or(Error::Damaged)
     }
 
-    pub(super) fn decrypt_part(&self, parts: &FileParts, number: u32, frame: Vec<u8>) -> Result<Bytes, Error> {
+    pub(super) fn decrypt_part(&self, parts: &FileParts, number: u32, frame: Vec<u8>) -> Result<Bytes> {
         let key = self.data_key_of(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(Bytes::copy_from_slice(&self.decrypt(&key, parts.binding(number), &Sealed(frame))?))
     }
@@ -193,36 +183,34 @@ impl OutboxRequests<'_> {
         actor: Actor,
         certificate: String,
         file: WaitingFile,
-    ) -> Result<WriteResult, Error> {
+    ) -> Result<WriteResult> {
         let _accepting = self.outbox().accept_lock.lock().await;
         let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
         let requests = self.with_forecast(&forecast);
-        if let Some(written) =
-            OutboxRequests::new(&requests).answer_for_known_file(request, &actor, &file.image, &file.digests.sha256)?
-        {
+        let outbox = OutboxRequests::new(&requests);
+        if let Some(written) = outbox.answer_for_known_file(request, &actor, &file.image, &file.digests.sha256)? {
             return Ok(written);
         }
         if self.outbox().queue().arrivals.get(&request).is_none_or(|arrival| arrival.next != file.part_count()) {
             return Err(Error::Busy);
         }
         let request_bytes = [file.image.image.as_bytes().as_slice(), &file.digests.sha256].concat();
-        let tag =
-            self.with_keys(|| crate::pipeline::write::content_tag(self.keyring(), &actor, "KeepFile", &request_bytes))?;
-        let made_at = MajorityStatus::new(self).provisional_timestamp();
+        let tag = self.content_tag(&actor, "KeepFile", &request_bytes)?;
+        let made_at = self.majority().provisional_timestamp();
         let entry = OutboxEntry {
             origin: RequestOrigin { request, tag, unit: file.image.unit, made_at, certificate },
             actor,
             patient: file.image.patient,
             work: OutboxWork::File(Box::new(file.clone())),
             not_after: made_at,
-            since_index: self.consensus().applied_progress().index,
+            since_index: self.applied_index(),
             after: None,
             key: None,
             answer: ProvisionalAnswer::Changed,
         };
         let waiting = self.append_entry(entry).await?;
         self.outbox().queue().arrivals.remove(&request);
-        let shown = OutboxRequests::new(&requests).add_file_to_forecast(&forecast, &waiting, &file).await;
+        let shown = outbox.add_file_to_forecast(&forecast, &waiting, &file).await;
         self.enqueue_with_forecast(&forecast, &waiting);
         shown.map(|()| stored_answer(&waiting)).map_err(|_| Error::Unknown)
     }
@@ -240,12 +228,12 @@ impl OutboxRequests<'_> {
     }
 
     /// Marks a file as held or approved. A held file leaves the lists, and an approved file returns to them.
-    pub(crate) async fn set_file_held(&self, waiting: &QueuedEntry, is_held: bool) -> Result<(), Error> {
+    pub(crate) async fn set_file_held(&self, waiting: &QueuedEntry, is_held: bool) -> Result<()> {
         if waiting.set_held(is_held) { self.rebuild_forecast().await } else { Ok(()) }
     }
 
     /// Removes the file's visit if the cluster has rejected that booking, because the photograph must not wait for the booking.
-    pub(crate) fn detach_from_rejected_booking(&self, image: &NewImage) -> Result<NewImage, Error> {
+    pub(crate) fn detach_from_rejected_booking(&self, image: &NewImage) -> Result<NewImage> {
         let Some((visit, patient)) = image.visit.zip(image.patient) else { return Ok(image.clone()) };
         let own = rows::merged_registrations(self.view(), patient)?;
         let is_there = rows::appointment(self.view(), visit)?.is_some_and(|row| own.contains(&row.patient));
@@ -253,7 +241,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Returns the file as a person approves it. If its consent has ended, it uses another consent of its patient.
-    pub(crate) fn with_valid_consent(&self, image: &NewImage) -> Result<NewImage, Error> {
+    pub(crate) fn with_valid_consent(&self, image: &NewImage) -> Result<NewImage> {
         let view = self.view();
         let now = self.consensus().cluster_time();
         let image = self.detach_from_rejected_booking(image)?;

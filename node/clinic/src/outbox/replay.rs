@@ -4,11 +4,10 @@ use super::OutboxRequests;
 use crate::drafts::Drafts;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, WaitingFile};
 use crate::pipeline::provisional::forecast::Forecast;
-use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::write::{RequestHeader, new_envelope};
-use crate::pipeline::{Draft, Error};
+use crate::pipeline::{Draft, Result};
 use plantao_node_rules::command::Deliver;
 use plantao_node_rules::{Changes, ClusterTime, Command, Envelope, Outcome, predict_outcome, rows};
 
@@ -16,12 +15,11 @@ impl OutboxRequests<'_> {
     /// Whether a write that opts in goes into the outbox.
     pub(crate) fn is_queueing(&self, state: OutboxState) -> bool {
         let forecast = self.outbox().queue().forecast.clone();
-        state.can_accept()
-            && (MajorityStatus::new(self).is_cut_off() || forecast.is_some_and(|forecast| forecast.has_requests()))
+        state.can_accept() && (self.majority().is_cut_off() || forecast.is_some_and(|forecast| forecast.has_requests()))
     }
 
     /// Builds a new forecast on the current rows. Requests are still accepted meanwhile, and are added at the end.
-    pub(crate) async fn rebuild_forecast(&self) -> Result<(), Error> {
+    pub(crate) async fn rebuild_forecast(&self) -> Result<()> {
         let _building = self.outbox().forecast_lock.lock().await;
         let forecast = self.empty_forecast();
         let requests = self.with_forecast(&forecast);
@@ -47,7 +45,7 @@ impl OutboxRequests<'_> {
 
     /// Applies a waiting request to a new forecast. A request that the rules now reject is left out; it stays in the outbox, and
     /// its delivery decides.
-    pub(crate) async fn replay_request(&self, forecast: &Forecast, waiting: &QueuedEntry) -> Result<(), Error> {
+    pub(crate) async fn replay_request(&self, forecast: &Forecast, waiting: &QueuedEntry) -> Result<()> {
         let entry = &waiting.entry;
         let replayed = match &entry.work {
             OutboxWork::File(file) => self.add_file_to_forecast(forecast, waiting, file).await,
@@ -63,7 +61,7 @@ impl OutboxRequests<'_> {
         }
     }
 
-    async fn predict_delivery(&self, entry: &OutboxEntry, draft: &Draft) -> Result<Option<(Outcome, Changes)>, Error> {
+    async fn predict_delivery(&self, entry: &OutboxEntry, draft: &Draft) -> Result<Option<(Outcome, Changes)>> {
         if rows::delivery_result(&**self.state(), entry.origin.request)?.is_some() {
             return Ok(None);
         }
@@ -82,7 +80,7 @@ impl OutboxRequests<'_> {
         entry: &OutboxEntry,
         draft: Draft,
         not_after: ClusterTime,
-    ) -> Result<Envelope, Error> {
+    ) -> Result<Envelope> {
         let command = match draft {
             Draft::Patient { id, unit, content } => {
                 Drafts::new(self).register_patient_command(id, unit, content, entry.key.clone())?
@@ -100,7 +98,7 @@ impl OutboxRequests<'_> {
         forecast: &Forecast,
         waiting: &QueuedEntry,
         file: &WaitingFile,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let id = file.image.image;
         if rows::image(self.view(), id)?.is_some() {
             return Ok(());
@@ -111,7 +109,7 @@ impl OutboxRequests<'_> {
         Ok(())
     }
 
-    async fn provisional_image_row(&self, entry: &OutboxEntry, file: &WaitingFile) -> Result<rows::ImageRow, Error> {
+    async fn provisional_image_row(&self, entry: &OutboxEntry, file: &WaitingFile) -> Result<rows::ImageRow> {
         let mut image = file.image.clone();
         let owner = file.image.owner();
         let key = self.key_of_owner(owner).await?;

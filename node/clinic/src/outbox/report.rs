@@ -2,8 +2,8 @@
 
 use super::parts::{FILE_BYTES_MAX, FILES_MAX};
 use super::{MirrorState, OutboxRequests};
-use crate::pipeline::Error;
-use crate::pipeline::provisional::majority::{DeliveriesSinceReconnect, MajorityStatus};
+use crate::pipeline::Result;
+use crate::pipeline::provisional::majority::DeliveriesSinceReconnect;
 use crate::pipeline::provisional::queue::{CHANGE_BYTES_MAX, OutboxQueue};
 use crate::pipeline::provisional::settings::OutboxSettings;
 use crate::pipeline::provisional::state::OutboxState;
@@ -85,23 +85,23 @@ fn ms_until_limit(used: u64, max: u64, age_ms: i64) -> Option<u64> {
 impl OutboxRequests<'_> {
     /// # Errors
     /// The state cannot be read.
-    pub fn outbox_report(&self) -> Result<OutboxReport, Error> {
+    pub fn outbox_report(&self) -> Result<OutboxReport> {
         let (state, unit) = self.outbox_state()?;
         let round = self.outbox().majority_contact().round;
         let now_ms = self.consensus().cluster_time().millis();
-        let age_ms = MajorityStatus::new(self).data_age_ms();
-        let since_ms = MajorityStatus::new(self).is_cut_off().then_some(now_ms.saturating_sub(age_ms));
-        let start_ms = since_ms
-            .filter(|_| state.can_accept())
-            .map(|_| now_ms.saturating_sub(MajorityStatus::new(self).cut_off_ms()));
+        let age_ms = self.majority().data_age_ms();
+        let since_ms = self.majority().is_cut_off().then_some(now_ms.saturating_sub(age_ms));
+        let start_ms =
+            since_ms.filter(|_| state.can_accept()).map(|_| now_ms.saturating_sub(self.majority().cut_off_ms()));
         let after =
             |limit_ms: Option<i64>| Some(ClusterTime::saturating_from_millis(start_ms?.saturating_add(limit_ms?)));
-        let limit_ms = MajorityStatus::new(self).limit_ms();
-        let is_extended = MajorityStatus::new(self).extended_time_limit_ms().is_some();
-        let next_ms = MajorityStatus::new(self).limit_if_extended_ms();
+        let limit_ms = self.majority().limit_ms();
+        let is_extended = self.majority().extended_time_limit_ms().is_some();
+        let next_ms = self.majority().limit_if_extended_ms();
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
         let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());
+        let firsts = first_change.into_iter().chain(queue.unheld_files().next());
         let files = queue.unheld_files().count();
         let ms_until_full =
             queue.ms_until_full(&self.outbox().settings, age_ms).filter(|_| state == OutboxState::Accepting);
@@ -120,11 +120,7 @@ impl OutboxRequests<'_> {
             file_bytes: queue.unheld_files().map(|file| file.file_bytes()).sum(),
             sign_ins: queue.sign_in_count(),
             held_files: count(queue.files.len() - files),
-            oldest: first_change
-                .into_iter()
-                .chain(queue.unheld_files().next())
-                .map(|one| one.entry.origin.made_at)
-                .min(),
+            oldest: firsts.map(|one| one.entry.origin.made_at).min(),
             mirror: self.outbox().files.mirror_state(),
             revision: queue.revision,
             round,
@@ -153,7 +149,7 @@ impl OutboxRequests<'_> {
 
     /// # Errors
     /// The state cannot be read.
-    pub fn request_state(&self, request: RequestId) -> Result<RequestState, Error> {
+    pub fn request_state(&self, request: RequestId) -> Result<RequestState> {
         // The queue is read before the results, because a request leaves the queue only after it has a result.
         let waiting = self.outbox().queue().get(request);
         Ok(match (rows::delivery_result(&**self.state(), request)?, waiting) {

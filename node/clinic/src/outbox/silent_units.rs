@@ -2,12 +2,12 @@
 //! just as well be dead, with its staff working through another node.
 
 use super::OutboxRequests;
-use crate::pipeline::Error;
-use crate::pipeline::provisional::majority::MajorityStatus;
+use crate::pipeline::lists::bookings_page;
 use crate::pipeline::provisional::settings::PROVISIONAL_SPAN_MAX;
+use crate::pipeline::{Result, add_ms};
 use plantao_node_rules::clinic::agenda::Slot;
-use plantao_node_rules::rows::{AgendaFilter, AgendaOwner, PAGE_ROWS_MAX};
-use plantao_node_rules::{ClusterTime, Interval, NodeId, UnitId, rows};
+use plantao_node_rules::rows::AgendaOwner;
+use plantao_node_rules::{Interval, NodeId, UnitId, rows};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -21,7 +21,7 @@ impl OutboxRequests<'_> {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn silent_units(&self, slot: &Slot) -> Result<BTreeMap<UnitId, Duration>, Error> {
+    pub fn silent_units(&self, slot: &Slot) -> Result<BTreeMap<UnitId, Duration>> {
         let mut units = BTreeMap::new();
         for (unit, lasting) in self.all_silent_units()? {
             if lasting <= PROVISIONAL_SPAN_MAX && (unit == slot.unit || self.practitioner_works_in(slot, unit)?) {
@@ -32,7 +32,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Returns all silent units, each with the length of its silence. Their work may still be waiting, however long that is.
-    pub(crate) fn all_silent_units(&self) -> Result<BTreeMap<UnitId, Duration>, Error> {
+    pub(crate) fn all_silent_units(&self) -> Result<BTreeMap<UnitId, Duration>> {
         let view = &**self.state();
         let status = self.consensus().status();
         let mut units = BTreeMap::new();
@@ -58,35 +58,24 @@ impl OutboxRequests<'_> {
 
     /// Whether this node itself is the one that is cut off.
     pub(crate) fn is_isolated_from_peers(&self) -> bool {
-        self.skips_leader() || (MajorityStatus::new(self).is_cut_off() && !MajorityStatus::new(self).has_majority())
+        self.skips_leader() || (self.majority().is_cut_off() && !self.majority().has_majority())
     }
 
-    fn practitioner_works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool, Error> {
+    fn practitioner_works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool> {
         let view = &**self.state();
         let practitioner = slot.practitioner;
         if rows::practitioner(view, practitioner)?.is_some_and(|row| row.unit == unit) {
             return Ok(true);
         }
         let start = slot.interval.start;
-        let moved = |by_ms| ClusterTime::saturating_from_millis(start.millis().saturating_add(by_ms));
-        for near in
-            [Interval { start, end: moved(WORKS_WITHIN_MS) }, Interval { start: moved(-WORKS_WITHIN_MS), end: start }]
-        {
-            let bookings = rows::agenda_bookings(
-                view,
-                AgendaOwner::Practitioner(practitioner),
-                near,
-                AgendaFilter::All,
-                None,
-                PAGE_ROWS_MAX,
-            )?;
+        let after = Interval { start, end: add_ms(start, WORKS_WITHIN_MS) };
+        for near in [after, Interval { start: add_ms(start, -WORKS_WITHIN_MS), end: start }] {
+            let bookings = bookings_page(view, AgendaOwner::Practitioner(practitioner), near)?;
             if bookings.iter().any(|(_, row)| row.slot.unit == unit) {
                 return Ok(true);
             }
         }
-        let people = rows::people(view)?;
-        Ok(people
-            .iter()
-            .any(|row| row.ended_at.is_none() && row.practitioner == Some(practitioner) && row.units.contains(&unit)))
+        let works_there = |row: &rows::PersonRow| row.practitioner == Some(practitioner) && row.units.contains(&unit);
+        Ok(rows::people(view)?.iter().any(|row| row.ended_at.is_none() && works_there(row)))
     }
 }

@@ -10,20 +10,20 @@ use super::decisions::RuleDecision;
 use crate::drafts::Drafts;
 use crate::pipeline::provisional::derived_request_id;
 use crate::pipeline::provisional::entry::OutboxEntry;
-use crate::pipeline::{Draft, Error, node_actor};
+use crate::pipeline::{Draft, Result, node_actor};
 use plantao_net::identity::Identity;
 use plantao_node_rules::clinic::agenda::BookingAmendment;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::clinic::people::ManagePerson;
-use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::clinic::provisional::{
-    DeliveryVerdict, HeldRequest, NoteDelivery, RequestOrigin, has_lost_access,
+    DeliveryVerdict, HeldRequest, NoteDelivery, OutboxAction, RequestOrigin, has_lost_access,
 };
 use plantao_node_rules::command::{AppointmentState, Tag};
 use plantao_node_rules::layout::DesiredRole;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{DeliveryState, KeyOwner};
-use plantao_node_rules::{Command, Interval, NodeId, Rejection, RequestId, UnitId, View, ViewFault, layout, rows};
+use plantao_node_rules::{Command, Interval, NodeId, Rejection, RequestId, UnitId, View, layout, rows};
 use std::borrow::Cow;
 
 impl OutboxRequests<'_> {
@@ -32,7 +32,7 @@ impl OutboxRequests<'_> {
         entry: &OutboxEntry,
         draft: &Draft,
         decision: RuleDecision,
-    ) -> Result<DeliveryVerdict, Error> {
+    ) -> Result<DeliveryVerdict> {
         match decision {
             // The unit and the cluster both used this id. The rules keep the first content, and cannot see the difference.
             RuleDecision::Confirmed { .. }
@@ -55,7 +55,7 @@ impl OutboxRequests<'_> {
         &self,
         entry: &OutboxEntry,
         failed: Option<DeliveryState>,
-    ) -> Result<DeliveryVerdict, Error> {
+    ) -> Result<DeliveryVerdict> {
         let has_left = has_lost_access(&**self.state(), &entry.actor, &entry.origin.certificate)?;
         let rejection = if has_left { Rejection::NeedsApproval } else { Rejection::StaleVersion { current: 0 } };
         let joins = if let Some(DeliveryState::Held { pending, .. }) = failed { Some(pending) } else { None };
@@ -69,7 +69,7 @@ impl OutboxRequests<'_> {
         entry: &OutboxEntry,
         code: u32,
         joins: Option<RequestId>,
-    ) -> Result<DeliveryVerdict, Error> {
+    ) -> Result<DeliveryVerdict> {
         let Some(topic) = entry.action().and_then(OutboxAction::topic) else {
             return Ok(DeliveryVerdict::Refused(code));
         };
@@ -81,14 +81,13 @@ impl OutboxRequests<'_> {
             _ => KeyOwner::Unit(entry.origin.unit),
         };
         let content = self.encrypt_pending_step(owner, &OutboxEntry { key: None, ..entry.clone() })?;
-        let author = entry.actor;
-        let patient = entry.patient;
+        let OutboxEntry { actor: author, patient, .. } = *entry;
         let object = entry.object();
         Ok(DeliveryVerdict::Held(Box::new(HeldRequest { topic, code, author, patient, object, joins, owner, content })))
     }
 
     /// Whether the object is already in the state that this draft asks for.
-    pub(crate) fn is_already_satisfied(&self, draft: &Draft) -> Result<bool, Error> {
+    pub(crate) fn is_already_satisfied(&self, draft: &Draft) -> Result<bool> {
         let view = self.view();
         let booking = |id, fits: &dyn Fn(&rows::AppointmentRow) -> bool| {
             Ok(rows::appointment(view, id)?.is_some_and(|row| fits(&row)))
@@ -153,7 +152,7 @@ impl OutboxRequests<'_> {
 
     /// Returns the entry, with a derived id if its own id has another request's result. Two units may have accepted different
     /// requests from a client that reuses ids.
-    pub(crate) fn with_unique_id<'a>(&self, entry: &'a OutboxEntry) -> Result<Cow<'a, OutboxEntry>, Error> {
+    pub(crate) fn with_unique_id<'a>(&self, entry: &'a OutboxEntry) -> Result<Cow<'a, OutboxEntry>> {
         let RequestOrigin { request, tag, .. } = entry.origin;
         if rows::delivery_result(&**self.state(), request)?.is_none_or(|result| result.tag == tag) {
             return Ok(Cow::Borrowed(entry));
@@ -168,7 +167,7 @@ impl OutboxRequests<'_> {
         identity: &Identity,
         entry: &OutboxEntry,
         verdict: DeliveryVerdict,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let earlier = rows::delivery_result(&**self.state(), entry.origin.request)?;
         let is_after_approval =
             entry.file().is_some() && earlier.is_some_and(|row| row.state == DeliveryState::Resolved);
@@ -186,30 +185,19 @@ impl OutboxRequests<'_> {
         node: NodeId,
         unit: UnitId,
         period: Interval,
-    ) -> Result<(), Error> {
-        self.report_lost_work(identity, lost_outbox_item_id(node), Object::Node(node), unit, period).await
+    ) -> Result<()> {
+        let note = lost_work_note(lost_outbox_item_id(node), Object::Node(node), unit, period);
+        self.propose_delivery_note(identity, note).await
     }
 
     /// # Errors
     /// The state cannot be read.
-    pub fn is_lost_outbox_reported(&self, node: NodeId) -> Result<bool, Error> {
+    pub fn is_lost_outbox_reported(&self, node: NodeId) -> Result<bool> {
         Ok(rows::delivery_result(&**self.state(), lost_outbox_item_id(node))?.is_some())
     }
 
-    pub(super) async fn report_lost_work(
-        &self,
-        identity: &Identity,
-        request: RequestId,
-        object: Object,
-        unit: UnitId,
-        period: Interval,
-    ) -> Result<(), Error> {
-        self.propose_delivery_note(identity, lost_work_note(request, object, unit, period)).await
-    }
-
-    async fn propose_delivery_note(&self, identity: &Identity, note: NoteDelivery) -> Result<(), Error> {
-        let written = self.propose_once(node_actor(identity), Command::NoteDelivery(note)).await?;
-        self.wait_until_applied(written).await?.confirmed_version().map(drop)
+    pub(super) async fn propose_delivery_note(&self, identity: &Identity, note: NoteDelivery) -> Result<()> {
+        self.propose_confirmed(node_actor(identity), Command::NoteDelivery(note)).await.map(drop)
     }
 }
 
@@ -218,7 +206,7 @@ impl OutboxRequests<'_> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn lost_work_commands(view: &dyn View, restored: NodeId, gap: Interval) -> Result<Vec<Command>, ViewFault> {
+pub fn lost_work_commands(view: &dyn View, restored: NodeId, gap: Interval) -> ViewResult<Vec<Command>> {
     let standings = layout::effective_roles(view)?;
     let mut items = Vec::new();
     let is_lone_voter = |node| !standings.iter().any(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
@@ -241,7 +229,7 @@ pub fn lost_work_commands(view: &dyn View, restored: NodeId, gap: Interval) -> R
     Ok(items)
 }
 
-fn lost_work_note(request: RequestId, object: Object, unit: UnitId, period: Interval) -> NoteDelivery {
+pub(super) fn lost_work_note(request: RequestId, object: Object, unit: UnitId, period: Interval) -> NoteDelivery {
     let origin =
         RequestOrigin { request, tag: Tag::default(), unit, made_at: period.start, certificate: String::new() };
     NoteDelivery { origin, verdict: DeliveryVerdict::Lost(period.end, object), is_after_approval: false }

@@ -1,19 +1,19 @@
 //! Keeps programs and imports from registering an erased patient again (docs/decisions/security.md).
 
 use super::PatientRegistry;
-use crate::pipeline::content;
 use crate::pipeline::content::documents::identifier_values;
 use crate::pipeline::frames::patient_binding;
-use crate::pipeline::profiles::{Profiles, people_key, person_binding};
-use crate::pipeline::{DemographicsContent, Error};
+use crate::pipeline::profiles::{people_key, person_binding};
+use crate::pipeline::{DemographicsContent, Error, Result, content};
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::base::digest;
 use plantao_node_rules::clinic::people::programs::program;
 use plantao_node_rules::command::Tag;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::security::privacy::{
     NoteErasureTokens, foreign_erasure_keys, matches_erased_patient, patients_with_erasure_token,
 };
-use plantao_node_rules::{Actor, ActorId, PatientId, Rejection, Sealed, View, ViewFault, rows};
+use plantao_node_rules::{Actor, ActorId, PatientId, Rejection, Sealed, View, rows};
 use plantao_node_store::crypto::{DataKey, FrameKind, KeyError, Keyring};
 
 /// Other clusters' keys are encrypted like people's data. They are bound to an id that no person has, and to a part number that
@@ -26,7 +26,7 @@ impl PatientRegistry<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub async fn erasure_tokens_command(&self, patient: PatientId) -> Result<Option<NoteErasureTokens>, Error> {
+    pub async fn erasure_tokens_command(&self, patient: PatientId) -> Result<Option<NoteErasureTokens>> {
         match self.key_even_if_hidden(patient).await {
             Err(Error::Sealed | Error::Damaged | Error::Erased | Error::NotFound(_)) => Ok(None),
             key => Ok(missing_erasure_tokens(self.keyring(), self.view(), patient, &*key?)?),
@@ -37,20 +37,16 @@ impl PatientRegistry<'_> {
     ///
     /// # Errors
     /// This person was erased, or the caller is not a program.
-    pub fn check_person_not_erased(&self, actor: &Actor, content: &DemographicsContent) -> Result<(), Error> {
+    pub fn check_person_not_erased(&self, actor: &Actor, content: &DemographicsContent) -> Result<()> {
         if program(self.view(), actor.id)?.is_none() {
-            return Err(Error::Rejected(Rejection::Denied, self.consensus().applied_progress().index));
+            return Err(self.rejected(Rejection::Denied));
         }
         if self.is_erased_person(content, None)? { Err(Error::Erased) } else { Ok(()) }
     }
 
     /// Whether this person was erased, here or in the clinic's former cluster. An import also passes the id derived from its
     /// label.
-    pub(crate) fn is_erased_person(
-        &self,
-        person: &DemographicsContent,
-        label: Option<PatientId>,
-    ) -> Result<bool, Error> {
+    pub(crate) fn is_erased_person(&self, person: &DemographicsContent, label: Option<PatientId>) -> Result<bool> {
         let keys = erasure_keys(self.keyring(), self.view())?;
         let mut tokens = Vec::new();
         for text in texts_for_erasure_tokens(person) {
@@ -62,9 +58,9 @@ impl PatientRegistry<'_> {
     }
 
     /// Returns the name and the encrypted form of another cluster's erasure key.
-    pub(crate) fn encrypt_erasure_key(&self, key: Tag) -> Result<(Tag, Sealed), Error> {
+    pub(crate) fn encrypt_erasure_key(&self, key: Tag) -> Result<(Tag, Sealed)> {
         let name = self.with_keys(|| self.keyring().account_digest("foreign erasure key", &key.to_bytes()))?;
-        Ok((name, Profiles::new(self).encrypt_with_people_key(NO_PERSON, FOREIGN_KEY, &key)?))
+        Ok((name, self.profiles().encrypt_with_people_key(NO_PERSON, FOREIGN_KEY, &key)?))
     }
 }
 
@@ -75,7 +71,7 @@ pub fn missing_erasure_tokens(
     view: &dyn View,
     patient: PatientId,
     key: &DataKey,
-) -> Result<Option<NoteErasureTokens>, ViewFault> {
+) -> ViewResult<Option<NoteErasureTokens>> {
     let Some(row) = rows::patient(view, patient)?.filter(|row| row.withdrawn_at.is_none()) else { return Ok(None) };
     let Ok(own_key) = own_erasure_key(keyring) else { return Ok(None) };
     let mut tokens = Vec::new();
@@ -85,11 +81,8 @@ pub fn missing_erasure_tokens(
             .frame_context(keyring.cluster());
         let stored = rows::patient_version(view, patient, version)?;
         // A version that cannot be decrypted must not block the erasure.
-        let Some(person) =
-            stored.and_then(|stored| content::decode(&keyring.decrypt(key, &context, &stored.content).ok()?))
-        else {
-            continue;
-        };
+        let plaintext = stored.and_then(|stored| keyring.decrypt(key, &context, &stored.content).ok());
+        let Some(person) = plaintext.and_then(|plaintext| content::decode(&plaintext)) else { continue };
         for token in texts_for_erasure_tokens(&person).iter().map(|text| erasure_token(&own_key, text)) {
             if tokens.len() < NoteErasureTokens::TOKENS_MAX && !tokens.contains(&token) {
                 is_missing |= !patients_with_erasure_token(view, token)?.contains(&patient);
@@ -101,7 +94,7 @@ pub fn missing_erasure_tokens(
 }
 
 /// Returns this cluster's erasure key, and those that imports have brought. They have no other use, so an extract may carry them.
-pub(crate) fn erasure_keys(keyring: &Keyring, view: &dyn View) -> Result<Vec<Tag>, Error> {
+pub(crate) fn erasure_keys(keyring: &Keyring, view: &dyn View) -> Result<Vec<Tag>> {
     let mut keys = vec![own_erasure_key(keyring).map_err(|_| Error::Sealed)?];
     for sealed in foreign_erasure_keys(view)? {
         let key = people_key(keyring);

@@ -11,9 +11,9 @@
 //! still leads to the original chart. The label of a patient whose import was undone leads to the successor of that id.
 
 use super::PatientRegistry;
-use crate::pipeline::Error;
+use crate::pipeline::Result;
 use plantao_net::id::{Id, LabelKind, id_for_label};
-use plantao_node_rules::clinic::audit::{Module, Object};
+use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::clinic::imports::{ImportSubject, current_import_subject};
 use plantao_node_rules::{Actor, PatientId, rows};
 
@@ -22,8 +22,8 @@ impl PatientRegistry<'_> {
     ///
     /// # Errors
     /// The caller may not read patients, or this node has no keys.
-    pub async fn resolve_patient_labels(&self, actor: &Actor, labels: &[String]) -> Result<Vec<PatientId>, Error> {
-        self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
+    pub async fn resolve_patient_labels(&self, actor: &Actor, labels: &[String]) -> Result<Vec<PatientId>> {
+        self.authorize_list(actor, Module::Patients, None).await?;
         let current = |label: &String| {
             let subject = current_import_subject(self.view(), ImportSubject::Patient(self.patient_of_label(label)?))?;
             Ok(PatientId::from_bytes(subject.id()))
@@ -31,7 +31,7 @@ impl PatientRegistry<'_> {
         labels.iter().map(current).collect()
     }
 
-    pub(crate) fn patient_of_label(&self, label: &str) -> Result<PatientId, Error> {
+    pub(crate) fn patient_of_label(&self, label: &str) -> Result<PatientId> {
         if let Ok(id) = label.parse::<Id>() {
             return Ok(PatientId::from_bytes(*id.as_bytes()));
         }

@@ -1,10 +1,9 @@
 //! Reads a patient's registration, and lists patients.
 
 use super::PatientRegistry;
-use crate::pipeline::Error;
-use crate::pipeline::content::DemographicsContent;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::read::{DecryptedPatient, version_to_show};
+use crate::pipeline::{DemographicsContent, Error, Result};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::{rows, *};
@@ -14,7 +13,7 @@ impl PatientRegistry<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn read_patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<DecryptedPatient, Error> {
+    pub async fn read_patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<DecryptedPatient> {
         let row = rows::patient(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.unit);
         self.authorize_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
@@ -31,11 +30,7 @@ impl PatientRegistry<'_> {
     }
 
     /// The current version of a registration, with what its duplicates add.
-    pub(crate) fn decrypt_with_duplicates(
-        &self,
-        id: PatientId,
-        row: &rows::PatientRow,
-    ) -> Result<DecryptedPatient, Error> {
+    pub(crate) fn decrypt_with_duplicates(&self, id: PatientId, row: &rows::PatientRow) -> Result<DecryptedPatient> {
         let view = self.view();
         let mut open = self.decrypt_patient(id, row, row.version)?;
         if open.merged_into.is_some() {
@@ -65,8 +60,8 @@ impl PatientRegistry<'_> {
         actor: &Actor,
         mut after: Option<PatientId>,
         limit: usize,
-    ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
-        self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
+    ) -> Result<Vec<(PatientId, rows::PatientRow)>> {
+        self.authorize_list(actor, Module::Patients, None).await?;
         let view = self.view();
         let mut visible = Vec::new();
         // A short page would end the list, so further patients fill the places of hidden ones.

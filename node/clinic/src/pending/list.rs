@@ -7,16 +7,14 @@ use crate::agenda::Agenda;
 use crate::drafts::hidden_fields::hide_columns;
 use crate::outbox::OutboxRequests;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork};
 use crate::pipeline::provisional::requested_booking::RequestedBooking;
-use crate::pipeline::{DemographicsContent, Draft, Error, ImageContent};
+use crate::pipeline::{DemographicsContent, Draft, Error, ImageContent, Result, is_allowed};
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::{BookingTexts, Slot};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::provisional::PendingItemTopic;
 use plantao_node_rules::command::ViaProgram;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::Resource;
 use plantao_node_rules::rows::{AppointmentRow, PAGE_ROWS_MAX, PendingRow, PersonRow};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, RequestId, Role, UnitId, rows};
@@ -73,11 +71,11 @@ impl PendingItems<'_> {
         &self,
         actor: &Actor,
         query: PendingQuery,
-    ) -> Result<(Vec<PendingItem>, Option<RequestId>), Error> {
+    ) -> Result<(Vec<PendingItem>, Option<RequestId>)> {
         let actor = &self.actor_permitted_to(actor, Module::Pending, Action::Confirm)?;
         let view = &**self.state();
         let unit = query.unit.or(actor.unit);
-        if check_access(actor, Module::Pending, Action::Confirm, unit) == AccessDecision::Denied {
+        if !is_allowed(actor, Module::Pending, Action::Confirm, unit) {
             return Err(Error::Denied);
         }
         let limit = if query.with_content { query.limit.min(OPENED_MAX) } else { query.limit };
@@ -115,15 +113,13 @@ impl PendingItems<'_> {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub(crate) fn decidable_item_count(&self, unit: UnitId, person: &PersonRow) -> Result<u32, Error> {
+    pub(crate) fn decidable_item_count(&self, unit: UnitId, person: &PersonRow) -> Result<u32> {
         let through = Some(ViaProgram { program: ActorId::default(), is_asserted: false });
         let actor = Actor { id: person.id, role: person.role, unit: Some(unit), via_program: through };
         let mut count = 0;
         for item in rows::pending_items(&**self.state(), Some(unit), None, PAGE_ROWS_MAX)? {
-            count += u32::from(
-                self.deciding_actor(&actor, &item, PendingRow::may_apply)?.is_some()
-                    || self.deciding_actor(&actor, &item, PendingRow::may_discard)?.is_some(),
-            );
+            let may = |decide| self.deciding_actor(&actor, &item, decide).map(|decider| decider.is_some());
+            count += u32::from(may(PendingRow::may_apply)? || may(PendingRow::may_discard)?);
         }
         Ok(count)
     }
@@ -135,13 +131,12 @@ impl PendingItems<'_> {
         actor: &Actor,
         item: &PendingRow,
         may_decide: fn(&PendingRow, Role) -> bool,
-    ) -> Result<Option<Actor>, Error> {
+    ) -> Result<Option<Actor>> {
         let may = |role| may_decide(item, role);
         let actor = self.actor_in_role(actor, may)?;
         let is_colleague = actor.via_program.is_some() && actor.role == Role::Clinician && actor.id != item.author.id;
-        if let Some(patient) = item
-            .patient
-            .filter(|_| is_colleague && matches!(item.topic, PendingItemTopic::Chart | PendingItemTopic::File))
+        let is_chart = matches!(item.topic, PendingItemTopic::Chart | PendingItemTopic::File);
+        if let Some(patient) = item.patient.filter(|_| is_colleague && is_chart)
             && rows::patient(self.view(), patient)?.is_some_and(|row| row.erased_at.is_none())
             && !self.has_chart_access(&actor, patient)?
         {
@@ -155,9 +150,8 @@ impl PendingItems<'_> {
         reader: &Actor,
         row: &PendingRow,
         steps: &[rows::PendingRequestRow],
-    ) -> Result<PendingContent, Error> {
-        let author_name =
-            Profiles::new(self).author_names([row.author.id].into_iter())?.into_values().next().unwrap_or_default();
+    ) -> Result<PendingContent> {
+        let author_name = self.profiles().author_name(row.author.id)?;
         let mut content =
             PendingContent { author_name, existing_patient: row.other_patient, ..PendingContent::default() };
         if row.patient.is_some() || !steps.is_empty() {
@@ -214,7 +208,7 @@ impl PendingItems<'_> {
         &self,
         item: &PendingRow,
         requested_booking: &RequestedBooking,
-    ) -> Result<Option<SlotHolder>, Error> {
+    ) -> Result<Option<SlotHolder>> {
         let view = self.view();
         let slot = requested_booking.slot;
         let patients = rows::merged_registrations(view, requested_booking.patient)?.into_iter().map(Resource::Patient);

@@ -2,12 +2,12 @@
 
 use super::PendingItems;
 use crate::pipeline::provisional::entry::OutboxEntry;
-use crate::pipeline::{DemographicsContent, Draft, Error};
+use crate::pipeline::{DemographicsContent, Draft, Result};
 use plantao_node_rules::rows;
 
 impl PendingItems<'_> {
     /// Returns the cluster's registration with the unit's corrections, if the item begins by correcting a known version.
-    pub(crate) fn requested_demographics(&self, steps: &[OutboxEntry]) -> Result<Option<DemographicsContent>, Error> {
+    pub(crate) fn requested_demographics(&self, steps: &[OutboxEntry]) -> Result<Option<DemographicsContent>> {
         let first = steps.first().and_then(OutboxEntry::draft);
         let last = steps.last().and_then(OutboxEntry::draft);
         let (Some(Draft::AmendPatient { id, seen_version, .. }), Some(Draft::AmendPatient { content, .. })) =

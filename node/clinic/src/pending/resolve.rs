@@ -5,21 +5,19 @@ use super::PendingItems;
 use crate::calls::Calls;
 use crate::drafts::hidden_fields::has_hidden_parts;
 use crate::outbox::{OutboxRequests, PreparedWrite};
-use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::draft_properties::version_and_patient;
 use crate::pipeline::provisional::entry::OutboxEntry;
 use crate::pipeline::provisional::{derived_id, derived_request_id};
-use crate::pipeline::write::{RequestHeader, WriteResult, content_tag, new_envelope};
-use crate::pipeline::{Caller, Draft, Error};
+use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope, rejection_as_outcome};
+use crate::pipeline::{Caller, Draft, Error, Result, is_allowed};
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::patients::MergePatients;
 use plantao_node_rules::clinic::provisional::{PendingItemTopic, Resolve};
 use plantao_node_rules::command::AppointmentState::Arrived;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::PendingRow;
-use plantao_node_rules::{Actor, Command, ConsentId, Outcome, RecordId, Rejection, rows};
+use plantao_node_rules::{Actor, Command, ConsentId, RecordId, Rejection, rows};
 use plantao_text::Phrase;
 
 /// A person's decision about a pending item.
@@ -39,7 +37,7 @@ impl PendingItems<'_> {
         header: RequestHeader,
         request_bytes: &[u8],
         resolution: PendingResolution,
-    ) -> Result<WriteResult, Error> {
+    ) -> Result<WriteResult> {
         let _permit = self.acquire_permit()?;
         OutboxRequests::new(self).require_majority(caller)?;
         let mut actor = Calls::new(self).identify_caller(caller).await?;
@@ -48,28 +46,20 @@ impl PendingItems<'_> {
         // If the item is missing, the rules reject the command, or a retry gets its stored outcome.
         if let Some(item) = rows::pending_item(self.view(), resolve.id)?.filter(|item| item.count == resolve.seen_count)
         {
-            let is_own = |actor: &Actor| {
-                check_access(actor, Module::Pending, Action::Confirm, Some(item.unit)) == AccessDecision::Allowed
-            };
+            let is_own = |actor: &Actor| is_allowed(actor, Module::Pending, Action::Confirm, Some(item.unit));
             let may_decide = if resolve.discard { PendingRow::may_discard } else { PendingRow::may_apply };
             let Some(decider) = self.deciding_actor(&actor, &item, may_decide)?.filter(is_own) else {
                 self.audit_read(&actor, Object::Pending(item.id), item.patient, None).await?;
-                return Ok(WriteResult::new(
-                    Outcome::Rejected(Rejection::Denied),
-                    self.consensus().applied_progress().index,
-                ));
+                return Ok(WriteResult::rejected(Rejection::Denied, self.applied_index()));
             };
             actor = decider;
-            if !resolve.discard {
-                match self.apply_item(actor, header, &item, resolution).await {
-                    Err(Error::Rejected(rejection, index)) => {
-                        return Ok(WriteResult::new(Outcome::Rejected(rejection), index));
-                    }
-                    other => other?,
-                }
+            if !resolve.discard
+                && let Err(error) = self.apply_item(actor, header, &item, resolution).await
+            {
+                return rejection_as_outcome(Err(error));
             }
         }
-        let tag = self.with_keys(|| content_tag(self.keyring(), &actor, "ResolvePending", request_bytes))?;
+        let tag = self.content_tag(&actor, "ResolvePending", request_bytes)?;
         let written =
             self.propose(new_envelope(self.node(), header, tag, actor, Command::ResolvePending(resolve))).await?;
         self.wait_until_applied(written).await
@@ -81,7 +71,7 @@ impl PendingItems<'_> {
         header: RequestHeader,
         item: &PendingRow,
         resolution: PendingResolution,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let steps = rows::pending_requests(self.view(), item.id)?;
         let steps: Vec<OutboxEntry> =
             steps.iter().map(|step| self.decrypt_pending_step(step)).collect::<Result<_, _>>()?;
@@ -94,14 +84,9 @@ impl PendingItems<'_> {
             }
             let actor = self.original_author_of_arrival(item, &steps, &draft)?.unwrap_or(actor);
             let request_id = derived_request_id("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
-            let tag =
-                self.with_keys(|| content_tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
-            let written = Calls::new(self)
-                .encrypt_and_propose(
-                    PreparedWrite { header: RequestHeader { request_id, ..header }, tag, actor, draft },
-                    None,
-                )
-                .await?;
+            let tag = self.content_tag(&actor, "ResolvePending", request_id.as_bytes())?;
+            let prepared = PreparedWrite { header: RequestHeader { request_id, ..header }, tag, actor, draft };
+            let written = Calls::new(self).encrypt_and_propose(prepared, None).await?;
             self.wait_until_applied(written).await?.confirmed_version()?;
         }
         Ok(())
@@ -114,13 +99,12 @@ impl PendingItems<'_> {
         item: &PendingRow,
         steps: &[OutboxEntry],
         draft: &Draft,
-    ) -> Result<Option<Actor>, Error> {
+    ) -> Result<Option<Actor>> {
         let Draft::ChangeState { id, state: Arrived, .. } = draft else { return Ok(None) };
         let unit = rows::appointment(self.view(), *id)?.map(|row| row.slot.unit);
         let step = steps.iter().rfind(|step| matches!(step.draft(), Some(Draft::ChangeState { state: Arrived, .. })));
         Ok(step.map(|step| step.actor).filter(|author| {
-            item.code != Rejection::Denied.code()
-                && check_access(author, Module::Agenda, Action::ChangeState, unit) == AccessDecision::Allowed
+            item.code != Rejection::Denied.code() && is_allowed(author, Module::Agenda, Action::ChangeState, unit)
         }))
     }
 
@@ -130,8 +114,7 @@ impl PendingItems<'_> {
         steps: &[OutboxEntry],
         decider: Actor,
         resolution: PendingResolution,
-    ) -> Result<Vec<Draft>, Error> {
-        let refused = |rejection| Error::Rejected(rejection, self.consensus().applied_progress().index);
+    ) -> Result<Vec<Draft>> {
         if item.topic != PendingItemTopic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some())
         {
             return Err(Error::Invalid { field: "slot", why: Phrase("request-given-and-item-not-booking") });
@@ -141,7 +124,7 @@ impl PendingItems<'_> {
         }
         match (item.topic, item.object) {
             (PendingItemTopic::Booking, Object::Appointment(id)) => {
-                let unknown = || refused(Rejection::Unknown { what: ObjectKind::Appointment });
+                let unknown = || self.rejected(Rejection::Unknown { what: ObjectKind::Appointment });
                 let mut wanted = self.requested_booking(id, steps)?.ok_or_else(unknown)?;
                 wanted.rebook(resolution.slot, resolution.encaixe_reason, self.consensus().cluster_time());
                 let mut drafts = wanted.into_drafts(item.id, rows::appointment(self.view(), id)?.as_ref());
@@ -158,19 +141,16 @@ impl PendingItems<'_> {
             // The node that has the file's bytes uploads them once the item is closed.
             (PendingItemTopic::File, _) => {
                 for (step, file) in steps.iter().filter_map(|step| Some((step, step.file()?))) {
-                    let refusal = OutboxRequests::new(self).with_valid_consent(&file.image)?.upload_rejection(
-                        self.view(),
-                        self.consensus().cluster_time(),
-                        &step.actor,
-                    )?;
-                    refusal.map_or(Ok(()), |rejection| Err(refused(rejection)))?;
+                    let image = OutboxRequests::new(self).with_valid_consent(&file.image)?;
+                    let refusal = image.upload_rejection(self.view(), self.consensus().cluster_time(), &step.actor)?;
+                    refusal.map_or(Ok(()), |rejection| Err(self.rejected(rejection)))?;
                 }
                 Ok(Vec::new())
             }
             _ => {
                 let is_taken =
                     begins_with_creation(steps) && item.code == Rejection::Exists { what: ObjectKind::Record }.code();
-                let names = Profiles::new(self).author_names(steps.iter().map(|step| step.actor.id))?;
+                let names = self.profiles().author_names(steps.iter().map(|step| step.actor.id))?;
                 let other = |id| (id != decider.id).then(|| names.get(&id).map_or("outra pessoa", String::as_str));
                 let drafts = steps
                     .iter()

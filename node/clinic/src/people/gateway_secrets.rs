@@ -1,8 +1,7 @@
 //! Encrypts and decrypts the gateway's secrets. They are encrypted like people's secrets, so only a unit can read them.
 
 use super::People;
-use crate::pipeline::Error;
-use crate::pipeline::profiles::Profiles;
+use crate::pipeline::Result;
 use minicbor::{Decode, Encode};
 use plantao_node_rules::{ActorId, Sealed};
 
@@ -49,11 +48,11 @@ pub struct AcmeAccount {
 }
 
 impl People<'_> {
-    pub fn encrypt_gateway_secrets(&self, secrets: &GatewaySecrets) -> Result<Sealed, Error> {
-        Profiles::new(self).encrypt_with_people_key(NO_PERSON, GATEWAY_PART, secrets)
+    pub fn encrypt_gateway_secrets(&self, secrets: &GatewaySecrets) -> Result<Sealed> {
+        self.profiles().encrypt_with_people_key(NO_PERSON, GATEWAY_PART, secrets)
     }
 
-    pub fn decrypt_gateway_secrets(&self, sealed: &Sealed) -> Result<GatewaySecrets, Error> {
-        Profiles::new(self).decrypt_with_people_key(NO_PERSON, GATEWAY_PART, sealed)
+    pub fn decrypt_gateway_secrets(&self, sealed: &Sealed) -> Result<GatewaySecrets> {
+        self.profiles().decrypt_with_people_key(NO_PERSON, GATEWAY_PART, sealed)
     }
 }

@@ -6,15 +6,13 @@ mod service;
 pub mod sessions;
 pub mod settings;
 
-use super::pipeline::Error;
 use crate::drafts::commands::EMERGENCY_VERSION;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle;
-use crate::pipeline::profiles::{Profile, Profiles};
+use crate::pipeline::profiles::Profile;
+use crate::pipeline::{Error, Result, handle, is_allowed};
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::people::oversees_units;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::rows::{EmergencyAccessRow, PersonRow};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, rows};
 use plantao_node_store::crypto::FrameKind;
@@ -33,12 +31,12 @@ handle! {
 }
 
 impl People<'_> {
-    pub async fn list_people(&self, actor: &Actor) -> Result<Vec<(PersonRow, Profile)>, Error> {
-        self.authorize_read(actor, Module::People, None, Object::Many, None).await?;
+    pub async fn list_people(&self, actor: &Actor) -> Result<Vec<(PersonRow, Profile)>> {
+        self.authorize_list(actor, Module::People, None).await?;
         let mut people = Vec::new();
         for row in rows::people(self.view())? {
             if oversees_units(self.view(), actor, &row.units)? {
-                let profile = Profiles::new(self).decrypt_profile(&row)?;
+                let profile = self.profiles().decrypt_profile(&row)?;
                 people.push((row, profile));
             }
         }
@@ -47,9 +45,9 @@ impl People<'_> {
     }
 
     /// Lists emergency accesses. A reason may reveal health data, so only unreviewed ones are decrypted, each as an audited read.
-    pub async fn list_emergencies(&self, actor: &Actor) -> Result<Vec<EmergencyAccess>, Error> {
+    pub async fn list_emergencies(&self, actor: &Actor) -> Result<Vec<EmergencyAccess>> {
         let actor = &self.actor_permitted_to(actor, Module::People, Action::Review)?;
-        if check_access(actor, Module::People, Action::Review, None) == AccessDecision::Denied {
+        if !is_allowed(actor, Module::People, Action::Review, None) {
             return Err(Error::Denied);
         }
         let mut emergencies = Vec::new();
@@ -60,31 +58,24 @@ impl People<'_> {
             let mut reason = Vec::new();
             if row.reviewed_by.is_none() {
                 self.audit_read(actor, Object::Person(row.actor.id), Some(row.patient), Some(0)).await?;
-                reason = default_if_erased(self.decrypt_for_patient(
-                    row.patient,
-                    row.patient.as_bytes(),
-                    EMERGENCY_VERSION,
-                    FrameKind::Reason,
-                    &row.reason,
-                ))?;
+                let (object, kind) = (row.patient.as_bytes(), FrameKind::Reason);
+                let text = self.decrypt_for_patient(row.patient, object, EMERGENCY_VERSION, kind, &row.reason);
+                reason = default_if_erased(text)?;
             }
-            emergencies.push(EmergencyAccess {
-                name: Profiles::new(self).name_of(row.actor.id)?,
-                reason: String::from_utf8_lossy(&reason).into_owned(),
-                row,
-            });
+            let name = self.profiles().name_of(row.actor.id)?;
+            emergencies.push(EmergencyAccess { name, reason: String::from_utf8_lossy(&reason).into_owned(), row });
         }
         Ok(emergencies)
     }
 
     /// Returns the declaration time of each unreviewed emergency. No two share a time.
-    pub fn unreviewed_emergencies(&self) -> Result<Vec<ClusterTime>, Error> {
+    pub fn unreviewed_emergencies(&self) -> Result<Vec<ClusterTime>> {
         let all = rows::emergency_accesses(self.view(), ClusterTime::default())?;
         Ok(all.iter().filter(|row| row.reviewed_by.is_none()).map(|row| row.at).collect())
     }
 
     /// The key with which a person's browser encrypts unsaved text. It outlives sessions, so that a lock loses nothing.
-    pub fn unsaved_text_encryption_key(&self, person: ActorId) -> Result<[u8; 32], Error> {
+    pub fn unsaved_text_encryption_key(&self, person: ActorId) -> Result<[u8; 32]> {
         Ok(self.with_keys(|| self.keyring().account_digest("drafts", person.as_bytes()))?.to_bytes())
     }
 }

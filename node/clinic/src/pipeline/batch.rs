@@ -7,11 +7,11 @@
 //! If the node did not reject such a write, a correction could name the right version by chance. A write that the node
 //! rejects keeps its place in the batch, so a retry gets the same outcomes.
 
-use crate::pipeline::{Error, Requests, WriteResult, node_envelope};
+use crate::pipeline::write::rejection_as_outcome;
+use crate::pipeline::{Error, Requests, Result, WriteResult};
 use futures_util::future::try_join_all;
-use plantao_node_rules::codec;
 use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
-use plantao_node_rules::{Actor, Command, Envelope, Outcome};
+use plantao_node_rules::{Actor, Command, Envelope, Outcome, codec};
 
 /// Tracks how much of one log entry a batch has filled.
 #[derive(Default)]
@@ -33,7 +33,7 @@ impl EntryBudget {
 
 impl Requests {
     /// Proposes the batch with the header and the actor of `outer`, and returns one outcome for each part.
-    pub(crate) async fn propose_batch(&self, outer: &Envelope, batch: Batch) -> Result<Vec<WriteResult>, Error> {
+    pub(crate) async fn propose_batch(&self, outer: &Envelope, batch: Batch) -> Result<Vec<WriteResult>> {
         let count = batch.parts.len();
         let written = self.propose_for_outcome(Envelope { command: Command::Batch(batch), ..*outer }).await?;
         match written.outcome {
@@ -47,12 +47,11 @@ impl Requests {
 
     /// Proposes idempotent commands in as few entries as possible, and returns one outcome for each. The commands must not depend
     /// on each other's order.
-    pub(crate) async fn propose_all(&self, actor: Actor, commands: Vec<Command>) -> Result<Vec<WriteResult>, Error> {
+    pub(crate) async fn propose_all(&self, actor: Actor, commands: Vec<Command>) -> Result<Vec<WriteResult>> {
         let mut groups = Vec::<Vec<Envelope>>::new();
         let mut budget = EntryBudget::default();
         for command in commands {
-            let mut single =
-                node_envelope(self.node(), actor, command, self.consensus().cluster_time(), self.entropy());
+            let mut single = self.one_time_envelope(actor, command);
             self.choose_role(&mut single)?;
             match (budget.try_add(&single), groups.last_mut()) {
                 (true, Some(group)) => group.push(single),
@@ -67,7 +66,14 @@ impl Requests {
         Ok(answers.into_iter().flatten().collect())
     }
 
-    async fn propose_group(&self, group: Vec<Envelope>) -> Result<Vec<WriteResult>, Error> {
+    /// As [`Self::propose_all`], and returns once this node has applied the commands.
+    pub(crate) async fn propose_all_and_wait(&self, actor: Actor, commands: Vec<Command>) -> Result<Vec<WriteResult>> {
+        let answers = self.propose_all(actor, commands).await?;
+        self.wait_applied(answers.iter().map(|written| written.index).max().unwrap_or(0)).await?;
+        Ok(answers)
+    }
+
+    async fn propose_group(&self, group: Vec<Envelope>) -> Result<Vec<WriteResult>> {
         let first = group[0].clone();
         if group.len() == 1 {
             return Ok(vec![self.propose_for_outcome(first).await?]);
@@ -77,10 +83,7 @@ impl Requests {
     }
 
     /// Proposes an envelope. A rejection that this node finds before proposing is returned as an outcome too.
-    async fn propose_for_outcome(&self, envelope: Envelope) -> Result<WriteResult, Error> {
-        match self.propose(envelope).await {
-            Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
-            other => other,
-        }
+    async fn propose_for_outcome(&self, envelope: Envelope) -> Result<WriteResult> {
+        rejection_as_outcome(self.propose(envelope).await)
     }
 }

@@ -1,13 +1,14 @@
 //! Small facts that a node or an operator posts for all nodes. Each is stored as the title of an ended incident.
 
-use crate::pipeline::{Error, Requests, propose_as_node};
+use crate::pipeline::{Requests, Result, propose_as_node};
 use plantao_messages::todo::CA_DRIVE;
 use plantao_net::identity::Identity;
 use plantao_net::time::signed_millis;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::ops::backup::last_restored_at;
 use plantao_node_rules::ops::notices::{NoticeIncident, QueueNotice};
 use plantao_node_rules::ops::todo::{todo_done_at, todo_resolutions};
-use plantao_node_rules::{ActorId, ClusterTime, Command, NodeId, View, ViewFault, rows};
+use plantao_node_rules::{ActorId, ClusterTime, Command, NodeId, View, rows};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -44,14 +45,13 @@ impl ReplicatedFactTopic {
     }
 
     /// Returns the fact and the time of its last change.
-    pub fn read(self, view: &dyn View) -> Result<Option<(String, ClusterTime)>, ViewFault> {
-        Ok(rows::incident(view, &self.row_topic())?
-            .filter(|row| !row.title.is_empty())
-            .map(|row| (row.title, row.since)))
+    pub fn read(self, view: &dyn View) -> ViewResult<Option<(String, ClusterTime)>> {
+        let row = rows::incident(view, &self.row_topic())?;
+        Ok(row.filter(|row| !row.title.is_empty()).map(|row| (row.title, row.since)))
     }
 
     /// Writes the fact if it has changed. An empty text withdraws the fact.
-    pub async fn post(self, title: String, requests: &Requests, identity: &Identity) -> Result<(), Error> {
+    pub async fn post(self, title: String, requests: &Requests, identity: &Identity) -> Result<()> {
         let topic = self.row_topic();
         let now = requests.consensus().cluster_time();
         let stored = rows::incident(requests.view(), &topic)?;
@@ -59,15 +59,14 @@ impl ReplicatedFactTopic {
             return Ok(());
         }
         let incident = NoticeIncident { topic, title, since: now, ended: Some(now), is_relapse: false };
-        propose_as_node(requests, identity, Command::QueueNotice(QueueNotice { seen: stored, incident, notice: None }))
-            .await?
-            .confirmed_version()?;
+        let command = Command::QueueNotice(QueueNotice { seen: stored, incident, notice: None });
+        propose_as_node(requests, identity, command).await?.confirmed_version()?;
         requests.catch_up().await.map(drop)
     }
 }
 
 /// Whether an operator has marked this step as done since `at`. A restore makes a new CA drive.
-pub fn is_step_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<bool, ViewFault> {
+pub fn is_step_done_since(view: &dyn View, step: &str, at: ClusterTime) -> ViewResult<bool> {
     Ok(todo_done_at(view, step)?.max(last_restored_at(view)?.filter(|_| step == CA_DRIVE)) >= Some(at))
 }
 

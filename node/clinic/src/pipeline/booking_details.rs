@@ -4,7 +4,7 @@
 //! somebody corrects it. The document itself is no detail, because it is large and is decrypted only on request.
 
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::{Draft, Error, Requests};
+use crate::pipeline::{Draft, Error, Requests, Result};
 use plantao_node_rules::clinic::agenda::{AmendAppointment, BookingAmendment, BookingTexts, TextKind};
 use plantao_node_rules::rows::{AppointmentRow, AppointmentVersionRow, Correction};
 use plantao_node_rules::{AppointmentId, Command};
@@ -34,9 +34,9 @@ pub(crate) fn texts_in_document(document: &[u8]) -> BookingTexts {
 /// Returns the texts of one version of a booking. Calls `original` only if some text has no correction.
 pub(crate) fn corrected_texts(
     corrections: &BookingTexts<Option<Correction>>,
-    original: impl FnOnce() -> Result<BookingTexts, Error>,
-    decrypt: impl Fn(&Correction) -> Result<String, Error>,
-) -> Result<BookingTexts, Error> {
+    original: impl FnOnce() -> Result<BookingTexts>,
+    decrypt: impl Fn(&Correction) -> Result<String>,
+) -> Result<BookingTexts> {
     let mut texts = if corrections.0.iter().all(Option::is_some) { BookingTexts::default() } else { original()? };
     for (kind, correction) in corrections.present() {
         texts[kind] = decrypt(correction)?;
@@ -46,7 +46,7 @@ pub(crate) fn corrected_texts(
 
 impl Requests {
     /// Decrypts a booking's current document. The caller has checked the permission and audited the read.
-    pub(crate) fn booking_document(&self, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>, Error> {
+    pub(crate) fn booking_document(&self, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>> {
         let (version, frame) = row.document_ciphertext(row.document.as_ref());
         self.decrypt_for_patient(row.patient, id.as_bytes(), version, FrameKind::Appointment, frame)
     }
@@ -58,15 +58,10 @@ impl Requests {
         id: AppointmentId,
         row: &AppointmentRow,
         corrections: &BookingTexts<Option<Correction>>,
-    ) -> Result<BookingTexts, Error> {
+    ) -> Result<BookingTexts> {
         let open = |version, frame: &_| {
-            default_if_erased(self.decrypt_for_patient(
-                row.patient,
-                id.as_bytes(),
-                version,
-                FrameKind::Appointment,
-                frame,
-            ))
+            let text = self.decrypt_for_patient(row.patient, id.as_bytes(), version, FrameKind::Appointment, frame);
+            default_if_erased(text)
         };
         corrected_texts(
             corrections,
@@ -81,7 +76,7 @@ impl Requests {
         id: AppointmentId,
         row: &AppointmentRow,
         version: &AppointmentVersionRow,
-    ) -> Result<BookingDetails, Error> {
+    ) -> Result<BookingDetails> {
         let texts = self.booking_texts(id, row, &version.corrections)?;
         Ok(BookingDetails { texts, is_confirmed: version.confirmed_at.is_some() })
     }

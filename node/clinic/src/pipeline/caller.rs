@@ -1,6 +1,6 @@
 //! The caller of a request, as its certificate and its metadata name it. `crate::calls` determines its actor.
 
-use crate::pipeline::Error;
+use crate::pipeline::{Error, Result};
 use plantao_net::identity::ClientRole;
 use plantao_net::transport::Leaf;
 use plantao_node_rules::command::Tag;
@@ -40,7 +40,7 @@ impl Caller {
     }
 
     /// Refuses every caller except the web app, because only the web app may handle passwords and sessions.
-    pub fn check_is_web_app(&self) -> Result<(), Error> {
+    pub fn check_is_web_app(&self) -> Result<()> {
         if self.leaf.identity.role() == Some(ClientRole::Web) { Ok(()) } else { Err(Error::Denied) }
     }
 }

@@ -4,10 +4,10 @@
 //! If no attempt was applied, the client library corrects the time limit and retries, unless the program supplied the
 //! request id.
 
-use crate::pipeline::deadline;
-use crate::pipeline::{DeadlineAndNow, Requests};
+use crate::pipeline::{DeadlineAndNow, Requests, deadline};
 use plantao_node_rules::command::Envelope;
-use plantao_node_rules::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault, rows};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::{ClusterTime, Outcome, Rejection, RequestId, View, rows};
 use std::time::Duration;
 
 /// How long the node waits to apply the rejected entry before it searches the audit trail.
@@ -32,10 +32,7 @@ impl Requests {
             Outcome::Rejected(Rejection::LifetimeTooLong) => Some(times),
             Outcome::Rejected(Rejection::Expired) if not_after < times.now => {
                 self.consensus().wait_until_applied(index, deadline::deadline_within(APPLIED_TIME_MAX)).await.ok()?;
-                let requests = self.clone();
-                let search = plantao_node_base::work::blocking(move || {
-                    was_never_decided(&**requests.state(), request, not_after)
-                });
+                let search = self.blocking(move |requests| was_never_decided(&**requests.state(), request, not_after));
                 search.await.ok()?.ok()?.then_some(times)
             }
             _ => None,
@@ -45,11 +42,7 @@ impl Requests {
 
 /// Whether the audit trail has no decision on the request. The search stops early, because an earlier decision cannot
 /// be older than this copy's time limit allows.
-pub(super) fn was_never_decided(
-    view: &dyn View,
-    request: RequestId,
-    not_after: ClusterTime,
-) -> Result<bool, ViewFault> {
+pub(super) fn was_never_decided(view: &dyn View, request: RequestId, not_after: ClusterTime) -> ViewResult<bool> {
     let oldest = not_after.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
     let mut before = None;
     for _ in 0..ENTRIES_MAX / PAGE_ENTRIES {

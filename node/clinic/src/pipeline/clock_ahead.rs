@@ -30,10 +30,11 @@
 //! - **Copies in flight** have their limit in the entry, and the leader decides their order. To miss another copy's outcome, a
 //!   copy would have to travel for ten minutes after cluster time began to move. Nodes abandon a request after ten seconds.
 
-use crate::pipeline::{Error, Requests, WriteResult};
+use crate::pipeline::{Error, Requests, Result, WriteResult};
 use plantao_node_rules::command::Envelope;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::StoredOutcome;
-use plantao_node_rules::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault, rows};
+use plantao_node_rules::{ClusterTime, Outcome, Rejection, RequestId, View, rows};
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -81,28 +82,23 @@ pub(super) fn translate_request_deadline(
     times: ClusterAndWallTime,
     request: RequestId,
     not_after: ClusterTime,
-) -> Result<DeadlineTranslation, ViewFault> {
+) -> ViewResult<DeadlineTranslation> {
     let ahead_ms = times.cluster_time.millis().saturating_sub(times.time_of_day.millis());
     let left_ms = not_after.millis().saturating_sub(times.time_of_day.millis());
     if not_after >= times.cluster_time || ahead_ms < AHEAD_MS_MIN || !(0..=Envelope::AHEAD_MS_MAX).contains(&left_ms) {
         return Ok(DeadlineTranslation::Unchanged);
     }
     if let Some(stored) = rows::outcome(view, request)? {
-        let is_still_valid = stored.not_after >= times.cluster_time;
-        return Ok(if is_still_valid {
-            DeadlineTranslation::NotAfter(stored.not_after)
-        } else {
-            DeadlineTranslation::Decided(stored)
-        });
+        if stored.not_after >= times.cluster_time {
+            return Ok(DeadlineTranslation::NotAfter(stored.not_after));
+        }
+        return Ok(DeadlineTranslation::Decided(stored));
     }
     // The purge time is read after the outcome, so that an outcome which was purged in between is detected.
-    let purged = rows::audit_head(view)?.purged_time;
-    let is_forgotten = purged.is_some_and(|purged| purged >= not_after);
-    Ok(if is_forgotten {
-        DeadlineTranslation::MaybeDecided
-    } else {
-        DeadlineTranslation::NotAfter(substitute_request_deadline(times))
-    })
+    if rows::audit_head(view)?.purged_time.is_some_and(|purged| purged >= not_after) {
+        return Ok(DeadlineTranslation::MaybeDecided);
+    }
+    Ok(DeadlineTranslation::NotAfter(substitute_request_deadline(times)))
 }
 
 /// The requests that were decided before cluster time reached its current value.
@@ -117,12 +113,7 @@ struct DecidedRequests {
 
 impl DecidedRequests {
     /// Reads the audit trail backwards.
-    fn read(
-        view: &dyn View,
-        times: ClusterAndWallTime,
-        read_at: Instant,
-        entries_max: usize,
-    ) -> Result<Self, ViewFault> {
+    fn read(view: &dyn View, times: ClusterAndWallTime, read_at: Instant, entries_max: usize) -> ViewResult<Self> {
         let oldest = times.time_of_day.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
         let mut requests = BTreeSet::new();
         let (mut before, mut seen, mut is_complete) = (None, 0, false);
@@ -186,7 +177,7 @@ impl DecidedRequestsCache {
         request: RequestId,
         not_after: ClusterTime,
         now: Instant,
-    ) -> Result<bool, ViewFault> {
+    ) -> ViewResult<bool> {
         let mut earlier = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
         let is_due = earlier.as_ref().is_none_or(|known| {
             !known.is_valid_for(times, not_after) && now.saturating_duration_since(known.read_at) > REREAD_INTERVAL
@@ -203,15 +194,12 @@ impl Requests {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn time_of_day(&self) -> Result<ClusterTime, ViewFault> {
+    pub fn time_of_day(&self) -> ViewResult<ClusterTime> {
         plantao_node_rules::model::time_of_day::time_of_day(&**self.state(), self.consensus().cluster_time())
     }
 
     /// Translates the envelope's time limit into cluster time. Returns the request's outcome instead if it already has one.
-    pub(crate) async fn translate_to_cluster_time(
-        &self,
-        envelope: &mut Envelope,
-    ) -> Result<Option<WriteResult>, Error> {
+    pub(crate) async fn translate_to_cluster_time(&self, envelope: &mut Envelope) -> Result<Option<WriteResult>> {
         // The time is read before the rows, so that the rows are at least as new as the time.
         let progress = self.consensus().applied_progress();
         if envelope.not_after >= progress.time {
@@ -229,15 +217,9 @@ impl Requests {
                 return Ok(Some(WriteResult::new(outcome, progress.index)));
             }
             DeadlineTranslation::MaybeDecided => {
-                let requests = self.clone();
-                let lookup = plantao_node_base::work::blocking(move || {
-                    requests.shared.decided_requests.is_new(
-                        &**requests.state(),
-                        times,
-                        request,
-                        not_after,
-                        Instant::now(),
-                    )
+                let lookup = self.blocking(move |requests| {
+                    let decided = &requests.shared.decided_requests;
+                    decided.is_new(&**requests.state(), times, request, not_after, Instant::now())
                 });
                 if lookup.await.map_err(|_| Error::Damaged)?? {
                     envelope.not_after = substitute_request_deadline(times);

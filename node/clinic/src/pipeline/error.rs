@@ -5,6 +5,8 @@ use plantao_net::time::format_rfc3339;
 use plantao_node_rules::{ClusterTime, Rejection, ViewFault};
 use plantao_text::{Phrase, code, text};
 
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
 /// Why a request failed. Each variant calls for a different reaction from the caller.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -139,6 +141,11 @@ impl Error {
             self,
             Self::Invalid { .. } | Self::Denied | Self::NotFound(_) | Self::Rejected(..) | Self::Erased | Self::Damaged
         )
+    }
+
+    /// Whether an election or a lost link explains the error. Background tasks retry after such errors without a warning.
+    pub(crate) const fn is_transient(&self) -> bool {
+        matches!(self, Self::Unavailable { .. } | Self::Busy | Self::Unknown)
     }
 
     /// Whether it is certain that nothing was proposed.

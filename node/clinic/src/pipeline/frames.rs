@@ -2,8 +2,7 @@
 
 use super::content;
 use super::content::{DemographicsContent, DirectoryContent, SCHEMA};
-use crate::pipeline::content::{ImageContent, ImageDigests};
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Error, ImageContent, ImageDigests, Requests, Result};
 use plantao_node_rules::command::Sealed;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImageRow, KeyOwner};
@@ -53,8 +52,16 @@ impl Requests {
         key: &DataKey,
         binding: FrameBinding<'_>,
         frame: &Sealed,
-    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+    ) -> Result<Zeroizing<Vec<u8>>> {
         self.keyring().decrypt(key, &binding.frame_context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
+    }
+
+    /// Decrypts a frame, and decodes the structure in it.
+    pub(crate) fn decrypt_content<T>(&self, key: &DataKey, binding: FrameBinding<'_>, frame: &Sealed) -> Result<T>
+    where
+        T: for<'b> minicbor::Decode<'b, ()>,
+    {
+        content::decode(&self.decrypt(key, binding, frame)?).ok_or(Error::Damaged)
     }
 
     /// Whether `reason` is the one that an import gives an encaixe. The result only chooses a label, so a frame that cannot be
@@ -62,12 +69,7 @@ impl Requests {
     pub(crate) fn is_imported_encaixe(&self, unit: UnitId, id: AppointmentId, reason: Option<&Sealed>) -> bool {
         let Some(frame) = reason else { return false };
         let Ok(Some(key)) = self.data_key_of(KeyOwner::Unit(unit)) else { return false };
-        let binding = FrameBinding {
-            owner: FrameOwner::Unit(unit),
-            object: id.as_bytes(),
-            version: ENCAIXE_VERSION,
-            kind: FrameKind::Reason,
-        };
+        let binding = unit_binding(unit, id.as_bytes(), ENCAIXE_VERSION, FrameKind::Reason);
         self.decrypt(&key, binding, frame).is_ok_and(|text| *text == ENCAIXE_REASON.as_bytes())
     }
 
@@ -77,10 +79,9 @@ impl Requests {
         unit: UnitId,
         object: &[u8; 16],
         frame: &Sealed,
-    ) -> Result<DirectoryContent, Error> {
+    ) -> Result<DirectoryContent> {
         let key = self.data_key_of(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        let binding = FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: FrameKind::Directory };
-        content::decode(&self.decrypt(&key, binding, frame)?).ok_or(Error::Damaged)
+        self.decrypt_content(&key, unit_binding(unit, object, 1, FrameKind::Directory), frame)
     }
 
     pub(crate) fn decrypt_demographics(
@@ -88,7 +89,7 @@ impl Requests {
         patient: PatientId,
         version: u32,
         frame: &Sealed,
-    ) -> Result<DemographicsContent, Error> {
+    ) -> Result<DemographicsContent> {
         let key = self.data_key_of(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.decrypt_demographics_with(&key, patient, version, frame)
     }
@@ -99,14 +100,8 @@ impl Requests {
         patient: PatientId,
         version: u32,
         frame: &Sealed,
-    ) -> Result<DemographicsContent, Error> {
-        let binding = FrameBinding {
-            owner: FrameOwner::Patient(patient),
-            object: patient.as_bytes(),
-            version,
-            kind: FrameKind::Demographics,
-        };
-        content::decode(&self.decrypt(key, binding, frame)?).ok_or(Error::Damaged)
+    ) -> Result<DemographicsContent> {
+        self.decrypt_content(key, patient_binding(patient, patient.as_bytes(), version, FrameKind::Demographics), frame)
     }
 
     pub(crate) fn decrypt_for_patient(
@@ -116,13 +111,12 @@ impl Requests {
         version: u32,
         kind: FrameKind,
         frame: &Sealed,
-    ) -> Result<Vec<u8>, Error> {
+    ) -> Result<Vec<u8>> {
         if frame.as_bytes().is_empty() {
             return Ok(Vec::new());
         }
         let key = self.data_key_of(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
-        let binding = FrameBinding { owner: FrameOwner::Patient(patient), object, version, kind };
-        Ok(self.decrypt(&key, binding, frame)?.to_vec())
+        Ok(self.decrypt(&key, patient_binding(patient, object, version, kind), frame)?.to_vec())
     }
 
     /// Encrypts an image's metadata.
@@ -154,30 +148,29 @@ impl Requests {
         owner: KeyOwner,
         image: ImageId,
         frame: &Sealed,
-    ) -> Result<ImageContent, Error> {
-        content::decode(&self.decrypt(key, image_binding(owner, &image, CONTENT_VERSION), frame)?).ok_or(Error::Damaged)
+    ) -> Result<ImageContent> {
+        self.decrypt_content(key, image_binding(owner, &image, CONTENT_VERSION), frame)
+    }
+
+    /// Decrypts an image's metadata, with the SHA-256 that the node computed from its bytes.
+    pub(crate) fn decrypt_file_details(&self, key: &DataKey, id: ImageId, row: &ImageRow) -> Result<ImageContent> {
+        let sha256 = self.decrypt_image_digests(key, id, row)?.sha256;
+        Ok(ImageContent { sha256, ..self.decrypt_image_metadata(key, row.owner(), id, &row.content)? })
     }
 
     /// Decrypts the digests that the node computed from an image's bytes. They are empty if the row has none.
-    pub(crate) fn decrypt_image_digests(
-        &self,
-        key: &DataKey,
-        image: ImageId,
-        row: &ImageRow,
-    ) -> Result<ImageDigests, Error> {
+    pub(crate) fn decrypt_image_digests(&self, key: &DataKey, id: ImageId, row: &ImageRow) -> Result<ImageDigests> {
         let Some(frame) = &row.extracted else { return Ok(ImageDigests::default()) };
-        content::decode(&self.decrypt(key, image_binding(row.owner(), &image, DIGESTS_VERSION), frame)?)
-            .ok_or(Error::Damaged)
+        self.decrypt_content(key, image_binding(row.owner(), &id, DIGESTS_VERSION), frame)
     }
 }
 
-pub(crate) fn patient_binding(
-    patient: PatientId,
-    object: &[u8; 16],
-    version: u32,
-    kind: FrameKind,
-) -> FrameBinding<'_> {
-    FrameBinding { owner: FrameOwner::Patient(patient), object, version, kind }
+pub(crate) fn patient_binding(id: PatientId, object: &[u8; 16], version: u32, kind: FrameKind) -> FrameBinding<'_> {
+    FrameBinding { owner: FrameOwner::Patient(id), object, version, kind }
+}
+
+pub(crate) fn unit_binding(unit: UnitId, object: &[u8; 16], version: u32, kind: FrameKind) -> FrameBinding<'_> {
+    FrameBinding { owner: FrameOwner::Unit(unit), object, version, kind }
 }
 
 pub(crate) fn image_binding(owner: KeyOwner, image: &ImageId, version: u32) -> FrameBinding<'_> {

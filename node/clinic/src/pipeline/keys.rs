@@ -1,6 +1,7 @@
 //! Reads wrapped data keys from the rows and unwraps them with the keyring.
 
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Error, Requests, Result};
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::{View, ViewFault, rows};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring};
@@ -10,7 +11,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn install_keyring(keyring: &Keyring, view: &dyn View) -> Result<(), ViewFault> {
+pub fn install_keyring(keyring: &Keyring, view: &dyn View) -> ViewResult {
     let epoch = || Ok::<_, ViewFault>(rows::cluster(view)?.map(|cluster| cluster.epoch));
     let Some(number) = epoch()? else { return Ok(()) };
     let frame = rows::epoch_key(view, number)?;
@@ -28,7 +29,7 @@ pub fn install_keyring(keyring: &Keyring, view: &dyn View) -> Result<(), ViewFau
 ///
 /// # Errors
 /// The patient is erased, or hidden by a doubted erasure.
-pub(crate) fn usable_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, Error> {
+pub(crate) fn usable_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>> {
     let Some(wrapped) = rows::data_key(view, owner)? else { return Ok(None) };
     match owner {
         _ if wrapped.is_erased() => Err(Error::Erased),
@@ -42,7 +43,7 @@ impl Requests {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn install_keys(&self) -> Result<(), ViewFault> {
+    pub fn install_keys(&self) -> ViewResult {
         install_keyring(self.keyring(), &**self.state())
     }
 
@@ -50,13 +51,17 @@ impl Requests {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn reload_keys_if_rotated(&self) -> Result<(), ViewFault> {
+    pub fn reload_keys_if_rotated(&self) -> ViewResult {
         let next = rows::cluster_signing_keys_row_key(self.keyring().current_key_version().saturating_add(1));
         if self.state().get(&next)?.is_some() { self.install_keys() } else { Ok(()) }
     }
 
+    pub(crate) fn require_root_key(&self) -> Result<()> {
+        if self.keyring().is_sealed() { Err(Error::Sealed) } else { Ok(()) }
+    }
+
     /// The key of `owner`, or `None` when there is no such owner on this node.
-    pub(crate) fn data_key_of(&self, owner: KeyOwner) -> Result<Option<Arc<DataKey>>, Error> {
+    pub(crate) fn data_key_of(&self, owner: KeyOwner) -> Result<Option<Arc<DataKey>>> {
         let unwrap = || usable_key(self.view(), owner)?.map(|wrapped| self.unwrap_key(owner, &wrapped)).transpose();
         match unwrap() {
             // The last entry of a rotation may have replaced the row, and ended its epoch, between the two steps.
@@ -65,7 +70,7 @@ impl Requests {
         }
     }
 
-    pub(crate) fn unwrap_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<Arc<DataKey>, Error> {
+    pub(crate) fn unwrap_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<Arc<DataKey>> {
         self.with_keys(|| self.keyring().data_key(owner, wrapped))
     }
 
@@ -74,7 +79,7 @@ impl Requests {
         &self,
         owner: KeyOwner,
         proposed_key: Option<WrappedKey>,
-    ) -> Result<(Arc<DataKey>, WrappedKey), Error> {
+    ) -> Result<(Arc<DataKey>, WrappedKey)> {
         self.reload_keys_if_rotated()?;
         // A unit that was cut off may have created the key under an epoch that has ended.
         let proposed_key = proposed_key.filter(|key| key.epoch == self.keyring().current_key_version());
@@ -85,7 +90,7 @@ impl Requests {
     }
 
     /// Runs an operation that needs keys. If the keyring did not know an epoch yet, reloads the keyring and retries once.
-    pub(crate) fn with_keys<T>(&self, run: impl Fn() -> Result<T, KeyError>) -> Result<T, Error> {
+    pub(crate) fn with_keys<T>(&self, run: impl Fn() -> Result<T, KeyError>) -> Result<T> {
         self.reload_keys_if_rotated()?;
         match run() {
             Ok(value) => return Ok(value),

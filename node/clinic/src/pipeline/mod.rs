@@ -22,6 +22,7 @@ pub(super) mod error;
 pub(crate) mod frames;
 pub(crate) mod index;
 pub mod keys;
+pub(crate) mod lists;
 pub(super) mod node_proposals;
 pub mod profiles;
 pub mod provisional;
@@ -32,7 +33,7 @@ pub(super) mod write;
 pub use caller::Caller;
 pub use content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
 pub use draft::Draft;
-pub use error::Error;
+pub use error::{Error, Result};
 pub use node_proposals::{node_actor, node_envelope, propose_as_node, submit_journal_entries};
 pub use read::{Consistency, DecryptedPatient, DecryptedRecord, ReadPosition};
 pub use write::{DeadlineAndNow, RequestHeader, WriteResult};
@@ -44,12 +45,13 @@ use crate::pipeline::provisional::forecast::ForecastView;
 use plantao_net::identity::{ClientRole, Identity, IdentityScope};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::{Entropy, SharedEntropy};
+use plantao_node_base::work::{TaskHandle, blocking};
 use plantao_node_raft::consensus::{Consensus, Forwarder};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::security::dpo::AffectedScope;
-use plantao_node_rules::{Actor, ActorId, NodeId, PatientId, Role, UnitId, rows};
+use plantao_node_rules::{Actor, ActorId, ClusterTime, NodeId, PatientId, Rejection, Role, UnitId, rows};
 use plantao_node_store::crypto::Keyring;
 use plantao_node_store::storage::state::StateStore;
 use std::collections::{BTreeMap, BTreeSet};
@@ -153,14 +155,8 @@ pub(crate) use handle;
 impl Requests {
     pub fn new(parts: RequestsDependencies) -> Self {
         let permits = Semaphore::new(parts.requests_max);
-        let inner = SharedState {
-            parts,
-            permits,
-            index: SearchIndex::default(),
-            sessions: SignInState::default(),
-            affected: Mutex::default(),
-            decided_requests: clock_ahead::DecidedRequestsCache::default(),
-        };
+        let (index, sessions, affected, decided_requests) = Default::default();
+        let inner = SharedState { parts, permits, index, sessions, affected, decided_requests };
         Self { shared: Arc::new(inner), forecast_view: None }
     }
 
@@ -193,7 +189,26 @@ impl Requests {
         &*self.shared.parts.entropy
     }
 
-    pub(crate) fn acquire_permit(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Error> {
+    pub(crate) fn applied_index(&self) -> u64 {
+        self.consensus().applied_progress().index
+    }
+
+    /// Returns the error for a rejection that this node has found in its own rows, without a log entry.
+    pub(crate) fn rejected(&self, rejection: Rejection) -> Error {
+        Error::Rejected(rejection, self.applied_index())
+    }
+
+    /// Runs `work` on a thread that may block, with a clone of this handle.
+    pub(crate) fn blocking<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> T + Send + 'static) -> TaskHandle<T> {
+        let requests = self.clone();
+        blocking(move || work(&requests))
+    }
+
+    pub(crate) fn profiles(&self) -> profiles::Profiles<'_> {
+        profiles::Profiles::new(self)
+    }
+
+    pub(crate) fn acquire_permit(&self) -> Result<tokio::sync::SemaphorePermit<'_>> {
         self.shared.permits.try_acquire().map_err(|_| Error::Busy)
     }
 
@@ -201,10 +216,8 @@ impl Requests {
     ///
     /// # Errors
     /// The unit is not known on this node.
-    pub fn actor_of_identity(&self, identity: &Identity) -> Result<Actor, Error> {
-        let Identity::Unit { unit: scope, kind, .. } = identity else {
-            return Ok(node_actor(identity));
-        };
+    pub fn actor_of_identity(&self, identity: &Identity) -> Result<Actor> {
+        let Identity::Unit { unit: scope, kind, .. } = identity else { return Ok(node_actor(identity)) };
         let id = ActorId::from_bytes(identity.actor_id());
         let unit = match scope {
             IdentityScope::Cluster => None,
@@ -217,28 +230,25 @@ impl Requests {
     ///
     /// # Errors
     /// [`Error::Denied`] for everybody else.
-    pub fn authorize_operator(&self, identity: &Identity) -> Result<Actor, Error> {
+    pub fn authorize_operator(&self, identity: &Identity) -> Result<Actor> {
         let actor = self.actor_of_identity(identity).map_err(|error| match error {
             // The caller is a manager of a unit that this node does not know yet, which gives no operator permission.
             Error::UnknownUnit => Error::Denied,
             other => other,
         })?;
-        match check_access(&actor, Module::Cluster, Action::Amend, None) {
-            AccessDecision::Allowed => Ok(actor),
-            AccessDecision::Denied => Err(Error::Denied),
-        }
+        if is_allowed(&actor, Module::Cluster, Action::Amend, None) { Ok(actor) } else { Err(Error::Denied) }
     }
 
     /// Returns the operators' leadership policy, as this node's rows have it.
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn leadership_policy(&self) -> Result<plantao_node_rules::ops::leadership::LeadershipPolicy, Error> {
+    pub fn leadership_policy(&self) -> Result<plantao_node_rules::ops::leadership::LeadershipPolicy> {
         Ok(rows::leadership_policy(&**self.state())?)
     }
 
     /// Returns the support contact that staff should call.
-    pub fn support_contact(&self) -> Result<String, Error> {
+    pub fn support_contact(&self) -> Result<String> {
         Ok(rows::mail_settings(&**self.state())?.contact)
     }
 
@@ -246,7 +256,7 @@ impl Requests {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn format_level(&self) -> Result<u32, Error> {
+    pub fn format_level(&self) -> Result<u32> {
         Ok(plantao_node_rules::ops::upgrade::level(&**self.state())?)
     }
 
@@ -254,13 +264,21 @@ impl Requests {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn all_nodes(&self) -> Result<Vec<(NodeId, NodeRow)>, Error> {
+    pub fn all_nodes(&self) -> Result<Vec<(NodeId, NodeRow)>> {
         Ok(rows::every_node(&**self.state())?)
     }
 
-    pub(crate) fn unit_by_slug(&self, slug: &str) -> Result<UnitId, Error> {
+    pub(crate) fn unit_by_slug(&self, slug: &str) -> Result<UnitId> {
         rows::unit_by_slug(&**self.state(), slug)?.ok_or(Error::UnknownUnit)
     }
+}
+
+pub(crate) fn is_allowed(actor: &Actor, module: Module, action: Action, unit: Option<UnitId>) -> bool {
+    AccessDecision::Allowed == check_access(actor, module, action, unit)
+}
+
+pub(crate) fn add_ms(time: ClusterTime, by_ms: i64) -> ClusterTime {
+    ClusterTime::saturating_from_millis(time.millis().saturating_add(by_ms))
 }
 
 pub fn role_of(kind: ClientRole) -> Option<Role> {

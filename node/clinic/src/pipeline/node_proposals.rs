@@ -2,7 +2,7 @@
 
 use super::write::{RequestHeader, WriteResult, new_envelope};
 use crate::journal::{Journal, JournalError};
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Error, Requests, Result};
 use plantao_net::identity::Identity;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_rules::clinic::audit::NoteReads;
@@ -40,7 +40,7 @@ pub fn node_actor(identity: &Identity) -> Actor {
 ///
 /// # Errors
 /// As `Calls::write`.
-pub async fn propose_as_node(requests: &Requests, identity: &Identity, command: Command) -> Result<WriteResult, Error> {
+pub async fn propose_as_node(requests: &Requests, identity: &Identity, command: Command) -> Result<WriteResult> {
     requests.propose_once(node_actor(identity), command).await
 }
 
@@ -50,9 +50,18 @@ impl Requests {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn propose_once(&self, actor: Actor, command: Command) -> Result<WriteResult, Error> {
-        let entropy = self.entropy();
-        self.propose(node_envelope(self.node(), actor, command, self.consensus().cluster_time(), entropy)).await
+    pub async fn propose_once(&self, actor: Actor, command: Command) -> Result<WriteResult> {
+        self.propose(self.one_time_envelope(actor, command)).await
+    }
+
+    /// As [`node_envelope`], through this node and at the current cluster time.
+    pub(crate) fn one_time_envelope(&self, actor: Actor, command: Command) -> Envelope {
+        node_envelope(self.node(), actor, command, self.consensus().cluster_time(), self.entropy())
+    }
+
+    /// As [`Self::propose_once`], and waits until this node has applied the command. A rejection is an error.
+    pub(crate) async fn propose_confirmed(&self, actor: Actor, command: Command) -> Result<u32> {
+        self.wait_until_applied(self.propose_once(actor, command).await?).await?.confirmed_version()
     }
 }
 
@@ -79,7 +88,7 @@ pub async fn submit_journal_entries(requests: Requests, identity: Identity, is_r
             continue;
         }
         if let Err(error) = submit_journal_batch(&requests, &identity).await {
-            if !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown) {
+            if !error.is_transient() {
                 warn!(%error, "notes of reads do not reach the trail");
             }
             sleep(RETRY_DELAY).await;
@@ -89,13 +98,13 @@ pub async fn submit_journal_entries(requests: Requests, identity: Identity, is_r
 
 /// Continues the journal's numbering after the last number in the audit trail, which drops repeated numbers. The node catches up
 /// first, because its own rows may lag after a start.
-async fn resume_journal_numbering(requests: &Requests) -> Result<(), Error> {
+async fn resume_journal_numbering(requests: &Requests) -> Result<()> {
     requests.catch_up().await?;
     let last_sequence = rows::last_journal_sequence(&**requests.state(), requests.node(), requests.journal().id())?;
     run_blocking(requests.journal(), move |journal| journal.reconcile_with_audit_trail(last_sequence)).await
 }
 
-async fn submit_journal_batch(requests: &Requests, identity: &Identity) -> Result<(), Error> {
+async fn submit_journal_batch(requests: &Requests, identity: &Identity) -> Result<()> {
     let journal = requests.journal();
     // Entries that this node's copy of the audit trail already has need not be sent.
     let last_sequence = rows::last_journal_sequence(&**requests.state(), requests.node(), journal.id())?;
@@ -116,7 +125,7 @@ async fn submit_journal_batch(requests: &Requests, identity: &Identity) -> Resul
 async fn run_blocking<T: Send + 'static>(
     journal: &Journal,
     work: impl FnOnce(&Journal) -> Result<T, JournalError> + Send + 'static,
-) -> Result<T, Error> {
+) -> Result<T> {
     let journal = journal.clone();
     let result = plantao_node_base::work::blocking(move || work(&journal)).await.map_err(|_| Error::Damaged)?;
     result.map_err(|error| {

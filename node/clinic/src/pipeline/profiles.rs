@@ -1,10 +1,9 @@
 //! Encrypts the profiles of people and programs, and finds the name of an actor.
 
-use super::Error;
-use crate::pipeline::content;
+use super::Result;
 pub use crate::pipeline::content::Profile;
 use crate::pipeline::frames::FrameBinding;
-use crate::pipeline::handle;
+use crate::pipeline::{content, handle};
 use minicbor::{Decode, Encode};
 use plantao_net::identity::Identity;
 use plantao_node_rules::rows::PersonRow;
@@ -25,33 +24,33 @@ handle! {
 }
 
 impl Profiles<'_> {
-    pub fn decrypt_profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+    pub fn decrypt_profile(&self, row: &PersonRow) -> Result<Profile> {
         self.decrypt_with_people_key(row.id, PROFILE_PART, &row.profile)
     }
 
     /// Returns a person's name, or an empty string if the actor is not a known person.
-    pub(crate) fn name_of(&self, id: ActorId) -> Result<String, Error> {
+    pub(crate) fn name_of(&self, id: ActorId) -> Result<String> {
         Ok(self.profile_of(id)?.unwrap_or_default().name)
     }
 
+    /// As [`Self::author_names`], for one author. The name is empty if the cluster has none.
+    pub(crate) fn author_name(&self, id: ActorId) -> Result<String> {
+        Ok(self.author_names([id].into_iter())?.remove(&id).unwrap_or_default())
+    }
+
     /// Returns the profile of a web app user, or of a person whom a program has named.
-    pub(crate) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
+    pub(crate) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>> {
         let sealed =
             rows::person(self.view(), id)?.map(|row| row.profile).or(rows::program_asserted_name(self.view(), id)?);
         sealed.map(|sealed| self.decrypt_with_people_key(id, PROFILE_PART, &sealed)).transpose()
     }
 
-    pub(crate) fn derive_person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
+    pub(crate) fn derive_person_id(&self, purpose: &str, text: &str) -> Result<ActorId> {
         let digest = self.with_keys(|| self.keyring().account_digest(purpose, text.as_bytes()))?;
         Ok(ActorId::from_bytes(*digest.to_bytes().first_chunk().expect("a digest has 32 bytes")))
     }
 
-    pub(crate) fn encrypt_with_people_key(
-        &self,
-        id: ActorId,
-        part: u32,
-        value: &impl Encode<()>,
-    ) -> Result<Sealed, Error> {
+    pub(crate) fn encrypt_with_people_key(&self, id: ActorId, part: u32, value: &impl Encode<()>) -> Result<Sealed> {
         Ok(self.encrypt(&self.people_key()?, person_binding(&id, part), &Zeroizing::new(content::encode(value))))
     }
 
@@ -60,11 +59,11 @@ impl Profiles<'_> {
         id: ActorId,
         part: u32,
         sealed: &Sealed,
-    ) -> Result<T, Error> {
-        content::decode(&self.decrypt(&self.people_key()?, person_binding(&id, part), sealed)?).ok_or(Error::Damaged)
+    ) -> Result<T> {
+        self.decrypt_content(&self.people_key()?, person_binding(&id, part), sealed)
     }
 
-    fn people_key(&self) -> Result<DataKey, Error> {
+    fn people_key(&self) -> Result<DataKey> {
         self.with_keys(|| people_key(self.keyring()))
     }
 
@@ -72,7 +71,7 @@ impl Profiles<'_> {
     ///
     /// # Errors
     /// The rows cannot be read, or the node has no root key.
-    pub fn author_logins(&self, ids: impl Iterator<Item = ActorId>) -> Result<AuthorNames, Error> {
+    pub fn author_logins(&self, ids: impl Iterator<Item = ActorId>) -> Result<AuthorNames> {
         let certificates = certificates_by_actor(&**self.state())?;
         let mut authors = AuthorNames::new();
         for id in ids.collect::<BTreeSet<_>>() {
@@ -89,7 +88,7 @@ impl Profiles<'_> {
     ///
     /// # Errors
     /// As [`Self::author_logins`].
-    pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<AuthorNames, Error> {
+    pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<AuthorNames> {
         let (mut names, mut programs) = (AuthorNames::new(), Vec::new());
         for id in ids.collect::<BTreeSet<_>>() {
             match self.profile_of(id)? {
@@ -115,7 +114,7 @@ pub(crate) fn person_binding(id: &ActorId, version: u32) -> FrameBinding<'_> {
 }
 
 /// Returns the certificates that the cluster has recorded, by their actor id in the audit trail.
-pub(crate) fn certificates_by_actor(view: &dyn View) -> Result<BTreeMap<ActorId, Identity>, Error> {
+pub(crate) fn certificates_by_actor(view: &dyn View) -> Result<BTreeMap<ActorId, Identity>> {
     let identities = rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse().ok());
     Ok(identities.map(|one: Identity| (ActorId::from_bytes(one.actor_id()), one)).collect())
 }

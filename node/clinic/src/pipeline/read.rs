@@ -3,18 +3,16 @@
 
 use super::content::DemographicsContent;
 use crate::journal::ReadEvent;
-use crate::pipeline::deadline;
-use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::time_limit::OutageTimeLimitState;
-use crate::pipeline::{Error, REQUEST_TIME_MAX, Requests, WriteResult};
+use crate::pipeline::{Error, REQUEST_TIME_MAX, Requests, Result, WriteResult, deadline, is_allowed};
 use futures_util::future::BoxFuture;
 use plantao_net::time::millis;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX};
 use plantao_node_rules::{UnitId, rows, *};
 use plantao_node_store::crypto::{DataKey, FrameKind};
@@ -96,18 +94,13 @@ impl Requests {
     ///
     /// # Errors
     /// No leader answers, or this node lags.
-    pub async fn catch_up(&self) -> Result<u64, Error> {
+    pub async fn catch_up(&self) -> Result<u64> {
         if self.skips_leader() {
-            return Ok(self.consensus().applied_progress().index);
+            return Ok(self.applied_index());
         }
         let deadline = deadline::deadline_within(REQUEST_TIME_MAX);
-        let index = self
-            .shared
-            .parts
-            .forwarder
-            .read_index(deadline)
-            .await
-            .map_err(|_| Error::Unavailable { why: Phrase("request-no-leader-answers") })?;
+        let index = self.shared.parts.forwarder.read_index(deadline).await;
+        let index = index.map_err(|_| Error::Unavailable { why: Phrase("request-no-leader-answers") })?;
         if planted(Bug::ReadWithoutWaiting) {
             return Ok(index);
         }
@@ -116,19 +109,16 @@ impl Requests {
     }
 
     /// Waits until this node has applied the log index that a write returned.
-    pub(crate) async fn wait_applied(&self, index: u64) -> Result<(), Error> {
-        self.consensus()
-            .wait_until_applied(index, deadline::deadline_within(REQUEST_TIME_MAX))
-            .await
-            .map(drop)
-            .map_err(lag_error)
+    pub(crate) async fn wait_applied(&self, index: u64) -> Result<()> {
+        let deadline = deadline::deadline_within(REQUEST_TIME_MAX);
+        self.consensus().wait_until_applied(index, deadline).await.map(drop).map_err(lag_error)
     }
 
     /// Waits until this node is fresh enough for `consistency`.
     ///
     /// # Errors
     /// No leader answers, or this node is staler than allowed.
-    pub fn wait_for_consistency(&self, consistency: Consistency) -> BoxFuture<'_, Result<ReadPosition, Error>> {
+    pub fn wait_for_consistency(&self, consistency: Consistency) -> BoxFuture<'_, Result<ReadPosition>> {
         Box::pin(async move {
             let any_age = Consistency::Local { staleness_ms_max: None, index_min: 0 };
             let consistency =
@@ -172,28 +162,36 @@ impl Requests {
         unit: Option<UnitId>,
         object: Object,
         patient: Option<PatientId>,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let is_chart = actor.via_program.is_some()
             && actor.role == Role::Clinician
             && matches!(module, Module::Records | Module::Images | Module::Documents | Module::Consents);
-        let is_allowed = match patient.filter(|_| is_chart) {
+        let is_permitted = match patient.filter(|_| is_chart) {
             // The erasure is checked first: nobody treats an erased patient, and a plain refusal would offer an emergency access.
             Some(patient) => self.check_not_erased(patient).and_then(|()| self.has_chart_access(actor, patient))?,
-            None => check_access(actor, module, Action::Read, unit) == AccessDecision::Allowed,
+            None => is_allowed(actor, module, Action::Read, unit),
         };
         // A clinician's permission depends on the patient, so that role is never a fallback.
-        let is_allowed_as = |other: &Actor| {
-            other.role != Role::Clinician && check_access(other, module, Action::Read, unit) == AccessDecision::Allowed
-        };
-        if !is_allowed && !self.actors_in_other_roles(actor)?.iter().any(is_allowed_as) {
-            self.audit_read(actor, object, patient, None).await?;
-            return Err(Error::Denied);
+        let is_allowed_as =
+            |other: &Actor| other.role != Role::Clinician && is_allowed(other, module, Action::Read, unit);
+        if !is_permitted && !self.actors_in_other_roles(actor)?.iter().any(is_allowed_as) {
+            return self.deny(actor, object, patient).await;
         }
         // Even the list of a chart's items reveals something to a person, so it is audited.
         if is_chart && matches!(object, Object::Patient(_)) {
             self.audit_read(actor, Object::Many, patient, Some(0)).await?;
         }
         Ok(())
+    }
+
+    /// Records a refused read in the audit trail, and fails with `Denied`.
+    pub(crate) async fn deny<T>(&self, actor: &Actor, object: Object, patient: Option<PatientId>) -> Result<T> {
+        self.audit_read(actor, object, patient, None).await.and(Err(Error::Denied))
+    }
+
+    /// Checks that the caller may list objects of this module, and audits a refusal.
+    pub(crate) async fn authorize_list(&self, actor: &Actor, module: Module, unit: Option<UnitId>) -> Result<()> {
+        self.authorize_read(actor, module, unit, Object::Many, None).await
     }
 
     /// Audits a program's list. Even without content, the list reveals that and when this patient was treated, and an incident's
@@ -203,7 +201,7 @@ impl Requests {
         actor: &Actor,
         object: Object,
         patient: PatientId,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         if actor.via_program.is_some() {
             return Ok(());
         }
@@ -211,19 +209,19 @@ impl Requests {
     }
 
     /// Refuses a patient who is erased, or whom a doubted erasure hides.
-    pub(crate) fn check_not_erased(&self, patient: PatientId) -> Result<(), Error> {
+    pub(crate) fn check_not_erased(&self, patient: PatientId) -> Result<()> {
         if is_erased_or_hidden(self.view(), patient)? { Err(Error::Erased) } else { Ok(()) }
     }
 
     /// Whether this professional has access to the patient's chart today.
-    pub(crate) fn has_chart_access(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
+    pub(crate) fn has_chart_access(&self, actor: &Actor, patient: PatientId) -> Result<bool> {
         let reach_ms = i64::try_from(self.shared.parts.treats_within.as_millis()).unwrap_or(0);
         let now = self.consensus().cluster_time();
-        if MajorityStatus::new(self).expired_limit_restricts(actor) {
-            return MajorityStatus::new(self).is_booked_today(actor, patient);
+        if self.majority().expired_limit_restricts(actor) {
+            return self.majority().is_booked_today(actor, patient);
         }
-        if MajorityStatus::new(self).outage_time_limit_state() == OutageTimeLimitState::Extended
-            && !MajorityStatus::new(self).is_patient_of_home_unit(actor, patient, reach_ms)?
+        if self.majority().outage_time_limit_state() == OutageTimeLimitState::Extended
+            && !self.majority().is_patient_of_home_unit(actor, patient, reach_ms)?
         {
             return Ok(plantao_node_rules::clinic::people::has_emergency_access(self.view(), actor, patient, now)?);
         }
@@ -238,14 +236,14 @@ impl Requests {
         object: Object,
         patient: Option<PatientId>,
         shown: Option<u32>,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         if planted(Bug::ReadNotNoted) {
             return Ok(());
         }
         // All content passes here before it is shown.
         if shown.is_some()
-            && MajorityStatus::new(self).expired_limit_restricts(actor)
-            && !MajorityStatus::new(self).is_readable_past_time_limit(actor, object, patient)?
+            && self.majority().expired_limit_restricts(actor)
+            && !self.majority().is_readable_past_time_limit(actor, object, patient)?
         {
             return Err(Error::CutOffTooLong);
         }
@@ -258,29 +256,17 @@ impl Requests {
         id: PatientId,
         row: &rows::PatientRow,
         version: u32,
-    ) -> Result<DecryptedPatient, Error> {
+    ) -> Result<DecryptedPatient> {
         let Some(stored) = rows::patient_version(self.view(), id, version)? else {
             return self.check_not_erased(id).and(Err(Error::NotFound(ObjectKind::Patient)));
         };
         let content = self.decrypt_demographics(id, version, &stored.content)?.with_name_suffix(version);
         let merged_into = rows::merged_registrations(self.view(), id)?.first().copied().filter(|main| *main != id);
-        Ok(DecryptedPatient {
-            id,
-            unit: row.unit,
-            version,
-            content,
-            merged_into,
-            duplicates: Vec::new(),
-            combined: None,
-        })
+        let unit = row.unit;
+        Ok(DecryptedPatient { id, unit, version, content, merged_into, duplicates: Vec::new(), combined: None })
     }
 
-    pub(crate) fn decrypt_record(
-        &self,
-        id: RecordId,
-        row: rows::RecordRow,
-        version: u32,
-    ) -> Result<DecryptedRecord, Error> {
+    pub(crate) fn decrypt_record(&self, id: RecordId, row: rows::RecordRow, version: u32) -> Result<DecryptedRecord> {
         let stored = rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(ObjectKind::Record))?;
         let document =
             self.decrypt_for_patient(row.patient, id.as_bytes(), version, FrameKind::Record, &stored.content)?;
@@ -297,16 +283,14 @@ impl Requests {
     }
 
     /// Returns the key of a patient or a unit. If this node does not know the owner, it looks again at the read index.
-    pub(crate) async fn key_of_owner(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
-        if self.keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
+    pub(crate) async fn key_of_owner(&self, owner: KeyOwner) -> Result<Arc<DataKey>> {
+        self.require_root_key()?;
         self.existing_key(owner).await
     }
 
     /// Returns the key of an existing owner. This node may lag behind the node that registered the owner, so absence is certain
     /// only at the read index.
-    pub(crate) async fn existing_key(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
+    pub(crate) async fn existing_key(&self, owner: KeyOwner) -> Result<Arc<DataKey>> {
         if let Some(key) = self.data_key_of(owner)? {
             return Ok(key);
         }
@@ -319,8 +303,8 @@ impl Requests {
     pub(crate) async fn existing_row<T>(
         &self,
         what: ObjectKind,
-        find: impl Fn(&dyn View) -> Result<Option<T>, ViewFault>,
-    ) -> Result<T, Error> {
+        find: impl Fn(&dyn View) -> ViewResult<Option<T>>,
+    ) -> Result<T> {
         if let Some(found) = find(self.view())? {
             return Ok(found);
         }
@@ -332,8 +316,8 @@ impl Requests {
     pub(crate) async fn seen_version_row<T>(
         &self,
         version: u32,
-        find: impl Fn(&dyn View, u32) -> Result<Option<T>, ViewFault>,
-    ) -> Result<Option<T>, Error> {
+        find: impl Fn(&dyn View, u32) -> ViewResult<Option<T>>,
+    ) -> Result<Option<T>> {
         if let Some(found) = find(self.view(), version)? {
             return Ok(Some(found));
         }
@@ -343,7 +327,7 @@ impl Requests {
 
     /// # Errors
     /// The unit is not known, or this node has no keys.
-    pub fn unit_name(&self, unit: UnitId) -> Result<String, Error> {
+    pub fn unit_name(&self, unit: UnitId) -> Result<String> {
         let row = rows::unit(self.view(), unit)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(self.decrypt_directory(unit, unit.as_bytes(), &row.content)?.name)
     }
@@ -352,13 +336,13 @@ impl Requests {
     ///
     /// # Errors
     /// The wait timed out.
-    pub async fn wait_until_applied(&self, written: WriteResult) -> Result<WriteResult, Error> {
+    pub async fn wait_until_applied(&self, written: WriteResult) -> Result<WriteResult> {
         self.wait_applied(written.index).await.map(|()| written).map_err(|_| Error::Unknown)
     }
 
     /// Returns a patient's key even if the patient is hidden. A hold must be able to stop a hidden patient's erasure, and that
     /// erasure needs its tokens.
-    pub(crate) async fn key_even_if_hidden(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
+    pub(crate) async fn key_even_if_hidden(&self, patient: PatientId) -> Result<Arc<DataKey>> {
         let owner = KeyOwner::Patient(patient);
         match rows::data_key(self.view(), owner)? {
             Some(wrapped) if !wrapped.is_erased() && rows::is_patient_hidden(self.view(), patient)? => {
@@ -371,11 +355,11 @@ impl Requests {
 
 /// Whether the caller sees the texts of an agenda: names, services and reasons. Any of them may reveal a treatment.
 pub(crate) fn sees_agenda_texts(actor: &Actor, unit: UnitId) -> bool {
-    check_access(actor, Module::Patients, Action::Read, Some(unit)) == AccessDecision::Allowed
+    is_allowed(actor, Module::Patients, Action::Read, Some(unit))
 }
 
 /// Returns the version that a response shows: the requested one, or the current one for 0.
-pub(crate) fn version_to_show(what: ObjectKind, requested: u32, current: u32) -> Result<u32, Error> {
+pub(crate) fn version_to_show(what: ObjectKind, requested: u32, current: u32) -> Result<u32> {
     match requested {
         0 => Ok(current),
         // Versions count from 1 without gaps.
@@ -385,7 +369,7 @@ pub(crate) fn version_to_show(what: ObjectKind, requested: u32, current: u32) ->
 }
 
 /// Returns a person's readable registrations. An erasure list may have erased or hidden only some of them.
-pub(crate) fn readable_registrations(view: &dyn View, patient: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+pub(crate) fn readable_registrations(view: &dyn View, patient: PatientId) -> ViewResult<Vec<PatientId>> {
     let mut readable = Vec::new();
     for id in rows::merged_registrations(view, patient)? {
         readable.extend((!is_erased_or_hidden(view, id)?).then_some(id));
@@ -399,9 +383,9 @@ pub(crate) fn page_across_registrations<T, P: Ord>(
     patient: PatientId,
     order: Order,
     limit: usize,
-    list: impl Fn(PatientId) -> Result<Vec<T>, ViewFault>,
+    list: impl Fn(PatientId) -> ViewResult<Vec<T>>,
     sort_key: impl Fn(&T) -> P,
-) -> Result<Vec<T>, ViewFault> {
+) -> ViewResult<Vec<T>> {
     let mut items = Vec::new();
     for id in readable_registrations(view, patient)? {
         items.extend(list(id)?);
@@ -416,9 +400,9 @@ pub(crate) fn page_across_registrations<T, P: Ord>(
 
 /// Collects all pages of one patient's rows of one kind.
 pub(crate) fn collect_pages<T, C>(
-    page: impl Fn(Option<C>) -> Result<Vec<T>, ViewFault>,
+    page: impl Fn(Option<C>) -> ViewResult<Vec<T>>,
     cursor: impl Fn(&T) -> C,
-) -> Result<Vec<T>, ViewFault> {
+) -> ViewResult<Vec<T>> {
     let mut all = Vec::new();
     loop {
         let found = page(all.last().map(&cursor))?;

@@ -7,14 +7,14 @@
 //! `clinician` comes first, so that the rule about who opens a chart always applies. The audit trail records a write
 //! under the role that allowed it, and a read under the first role.
 
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Requests, Result};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::engine::access::{RightScope, scope};
 use plantao_node_rules::{Actor, Envelope, Role, actor_has_right, rows};
 
 impl Requests {
     /// Returns the actor in each of the person's other roles. Certificates, and people whom a program names, have no other roles.
-    pub(crate) fn actors_in_other_roles(&self, actor: &Actor) -> Result<Vec<Actor>, Error> {
+    pub(crate) fn actors_in_other_roles(&self, actor: &Actor) -> Result<Vec<Actor>> {
         if actor.via_program.is_none_or(|through| through.is_asserted) {
             return Ok(Vec::new());
         }
@@ -24,7 +24,7 @@ impl Requests {
     }
 
     /// Returns the actor in a suitable role. If no role is suitable, returns the actor unchanged, and the caller's check refuses it.
-    pub fn actor_in_role(&self, actor: &Actor, is_suitable: impl Fn(Role) -> bool) -> Result<Actor, Error> {
+    pub fn actor_in_role(&self, actor: &Actor, is_suitable: impl Fn(Role) -> bool) -> Result<Actor> {
         if is_suitable(actor.role) {
             return Ok(*actor);
         }
@@ -32,12 +32,12 @@ impl Requests {
     }
 
     /// As [`Self::actor_in_role`], for a role that has the given permission.
-    pub(crate) fn actor_permitted_to(&self, actor: &Actor, module: Module, action: Action) -> Result<Actor, Error> {
+    pub(crate) fn actor_permitted_to(&self, actor: &Actor, module: Module, action: Action) -> Result<Actor> {
         self.actor_in_role(actor, |role| scope(role, module, action) != RightScope::Nowhere)
     }
 
     /// Puts the envelope's actor into a role that may send its command, if there is one.
-    pub(crate) fn choose_role(&self, envelope: &mut Envelope) -> Result<(), Error> {
+    pub(crate) fn choose_role(&self, envelope: &mut Envelope) -> Result<()> {
         let first = envelope.actor;
         let others = self.actors_in_other_roles(&first)?;
         if others.is_empty() {

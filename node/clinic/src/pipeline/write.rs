@@ -1,16 +1,13 @@
 //! Proposes a write, and returns the outcome that all nodes agree on. `crate::calls` prepares a caller's write.
 
-use crate::pipeline::deadline;
-use crate::pipeline::{Error, REQUEST_TIME_MAX, Requests};
+use crate::pipeline::{Error, REQUEST_TIME_MAX, Requests, Result, deadline};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_node_raft::consensus::ForwardError;
 use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::codec;
 use plantao_node_rules::command::{Envelope, Tag};
 use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::{Actor, ClusterTime, Command, NodeId, Outcome, Rejection, RequestId, Role};
-use plantao_node_store::crypto::Keyring;
+use plantao_node_rules::{Actor, ClusterTime, Command, NodeId, Outcome, Rejection, RequestId, Role, codec};
 use plantao_text::Phrase;
 
 /// The id and time limit that make a request safe to retry.
@@ -48,6 +45,10 @@ impl WriteResult {
         Self { outcome, index, wrong_clock: None, is_provisional: false }
     }
 
+    pub(crate) fn rejected(rejection: Rejection, index: u64) -> Self {
+        Self::new(Outcome::Rejected(rejection), index)
+    }
+
     pub(crate) fn provisional(outcome: Outcome) -> Self {
         Self { is_provisional: true, ..Self::new(outcome, 0) }
     }
@@ -56,7 +57,7 @@ impl WriteResult {
     ///
     /// # Errors
     /// The rules refused.
-    pub fn confirmed_version(self) -> Result<u32, Error> {
+    pub fn confirmed_version(self) -> Result<u32> {
         match self.outcome {
             Outcome::Confirmed { version, .. } => Ok(version),
             Outcome::ConfirmedWithConflict { .. } => Ok(1),
@@ -71,7 +72,7 @@ impl Requests {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub fn propose(&self, mut envelope: Envelope) -> BoxFuture<'_, Result<WriteResult, Error>> {
+    pub fn propose(&self, mut envelope: Envelope) -> BoxFuture<'_, Result<WriteResult>> {
         Box::pin(async move {
             let (request, not_after) = (envelope.request_id, envelope.not_after);
             self.choose_role(&mut envelope)?;
@@ -93,17 +94,21 @@ impl Requests {
         })
     }
 
+    /// Returns the keyed digest by which the rules tell a retry from a different request with the same id.
+    pub(crate) fn content_tag(&self, actor: &Actor, method: &str, request_bytes: &[u8]) -> Result<Tag> {
+        let method_length = (method.len() as u64).to_be_bytes();
+        let bytes = [actor.id.as_bytes().as_slice(), &method_length, method.as_bytes(), request_bytes].concat();
+        self.with_keys(|| self.keyring().content_tag(&bytes))
+    }
+
     /// Keeps a command above the cluster's format level out of the log, because a member that cannot read it would stop there.
     /// Every proposal of this node passes here. Lagging rows can only show a level that is too low.
-    fn check_format_level(&self, command: &Command) -> Result<(), Error> {
-        if let Err(rejection) = upgrade::check_level(&**self.state(), command)? {
-            return Err(Error::Rejected(rejection, self.consensus().applied_progress().index));
-        }
-        Ok(())
+    fn check_format_level(&self, command: &Command) -> Result<()> {
+        upgrade::check_level(&**self.state(), command)?.map_err(|rejection| self.rejected(rejection))
     }
 
     /// Full disks do not stop nodes and operators: nodes write little, and operators must be able to fix the problem.
-    fn check_disk_space(&self, role: Role) -> Result<(), Error> {
+    fn check_disk_space(&self, role: Role) -> Result<()> {
         if !matches!(role, Role::Node | Role::Operator)
             && let Some(low) = self.consensus().low_disk_voters_if_blocking()
         {
@@ -114,7 +119,7 @@ impl Requests {
     }
 }
 
-fn encode_entry(envelope: &Envelope) -> Result<Bytes, Error> {
+fn encode_entry(envelope: &Envelope) -> Result<Bytes> {
     let bytes = codec::encode_envelope(envelope);
     if bytes.len() <= codec::ENTRY_BYTES_MAX {
         return Ok(Bytes::from(bytes));
@@ -145,36 +150,17 @@ fn with_planted_bugs(outcome: Outcome, index: u64) -> (Outcome, u64) {
     (outcome, index - u64::from(planted(Bug::EarlierIndexTold)))
 }
 
-/// Returns the keyed digest by which the rules tell a retry from a different request with the same id.
-pub(crate) fn content_tag(
-    keyring: &Keyring,
-    actor: &Actor,
-    method: &str,
-    request_bytes: &[u8],
-) -> Result<Tag, plantao_node_store::crypto::KeyError> {
-    let mut bytes = Vec::with_capacity(request_bytes.len() + 64);
-    bytes.extend_from_slice(actor.id.as_bytes());
-    bytes.extend_from_slice(&(method.len() as u64).to_be_bytes());
-    bytes.extend_from_slice(method.as_bytes());
-    bytes.extend_from_slice(request_bytes);
-    keyring.content_tag(&bytes)
+/// Turns a rejection that this node has found in its own rows, without a log entry, into an ordinary outcome.
+pub(crate) fn rejection_as_outcome(written: Result<WriteResult>) -> Result<WriteResult> {
+    match written {
+        Err(Error::Rejected(rejection, index)) => Ok(WriteResult::rejected(rejection, index)),
+        other => other,
+    }
 }
 
-pub(crate) fn new_envelope(
-    via: NodeId,
-    header: RequestHeader,
-    content_tag: Tag,
-    actor: Actor,
-    command: Command,
-) -> Envelope {
-    Envelope {
-        request_id: header.request_id,
-        content_tag,
-        actor,
-        via,
-        not_after: header.not_after,
-        // The leader stamps the time; this keeps the field valid until then.
-        proposed_at: ClusterTime::default(),
-        command,
-    }
+pub(crate) fn new_envelope(via: NodeId, header: RequestHeader, tag: Tag, actor: Actor, command: Command) -> Envelope {
+    let RequestHeader { request_id, not_after } = header;
+    // The leader stamps the time; this keeps the field valid until then.
+    let proposed_at = ClusterTime::default();
+    Envelope { request_id, content_tag: tag, actor, via, not_after, proposed_at, command }
 }

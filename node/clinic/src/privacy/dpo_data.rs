@@ -2,13 +2,12 @@
 
 use super::Privacy;
 use crate::patients::PatientRegistry;
-use crate::pipeline::profiles::{Profiles, short_name};
+use crate::pipeline::profiles::short_name;
 use crate::pipeline::read::readable_registrations;
-use crate::pipeline::{DemographicsContent, Error, UnreadAffectedPatients};
+use crate::pipeline::{DemographicsContent, Error, Result, UnreadAffectedPatients};
 use futures_util::future::try_join_all;
 use minicbor::bytes::ByteVec;
-use plantao_net::identity::Identity;
-use plantao_node_base::work::blocking;
+use plantao_net::identity::{Identity, IdentityScope};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
@@ -59,40 +58,33 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// This node has no root key.
-    pub fn encrypt_dpo_text(&self, object: &[u8; 16], text: &[u8]) -> Result<Sealed, Error> {
+    pub fn encrypt_dpo_text(&self, object: &[u8; 16], text: &[u8]) -> Result<Sealed> {
         if text.is_empty() {
             return Ok(Sealed::default());
         }
-        Profiles::new(self).encrypt_with_people_key(
-            ActorId::from_bytes(*object),
-            DPO_TEXT_PART,
-            &ByteVec::from(text.to_vec()),
-        )
+        let text = ByteVec::from(text.to_vec());
+        self.profiles().encrypt_with_people_key(ActorId::from_bytes(*object), DPO_TEXT_PART, &text)
     }
 
     /// # Errors
     /// This node has no root key, or the text is another object's.
-    pub fn decrypt_dpo_text(&self, object: &[u8; 16], sealed: &Sealed) -> Result<Vec<u8>, Error> {
+    pub fn decrypt_dpo_text(&self, object: &[u8; 16], sealed: &Sealed) -> Result<Vec<u8>> {
         if sealed.as_bytes().is_empty() {
             return Ok(Vec::new());
         }
-        Ok(Profiles::new(self)
-            .decrypt_with_people_key::<ByteVec>(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?
-            .into())
+        let text: ByteVec =
+            self.profiles().decrypt_with_people_key(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?;
+        Ok(text.into())
     }
 
     /// Describes a grantee for people. `role_name` supplies the display name of each role.
     ///
     /// # Errors
     /// This node has no root key.
-    pub fn describe_actor(
-        &self,
-        grantee: &Grantee,
-        role_name: fn(Role) -> &'static str,
-    ) -> Result<ActorDescription, Error> {
+    pub fn describe_actor(&self, grantee: &Grantee, role_name: fn(Role) -> &'static str) -> Result<ActorDescription> {
         Ok(match grantee {
             Grantee::Person { id, duties, .. } => {
-                let profile = Profiles::new(self).profile_of(*id)?.unwrap_or_default();
+                let profile = self.profiles().profile_of(*id)?.unwrap_or_default();
                 let mut units = Vec::new();
                 for unit in &duties.units {
                     units.extend(rows::unit(self.view(), *unit)?.map(|row| row.slug));
@@ -101,7 +93,7 @@ impl Privacy<'_> {
                 ActorDescription { id: *id, login: profile.login, name: profile.name, roles, units }
             }
             Grantee::SecretHolder { id, grant, .. } => {
-                let name = Profiles::new(self).profile_of(*id)?.unwrap_or_default().login;
+                let name = self.profiles().profile_of(*id)?.unwrap_or_default().login;
                 let unit = grant.unit.map(|unit| rows::unit(self.view(), unit)).transpose()?.flatten();
                 let units = Vec::from_iter(unit.map(|row| row.slug));
                 ActorDescription { id: *id, login: name.clone(), name, roles: vec![role_name(grant.role)], units }
@@ -109,7 +101,7 @@ impl Privacy<'_> {
             Grantee::Program { identity, .. } => {
                 let identity: Identity = identity.parse().map_err(|_| Error::Damaged)?;
                 let units = match &identity {
-                    Identity::Unit { unit: plantao_net::identity::IdentityScope::Unit(slug), .. } => {
+                    Identity::Unit { unit: IdentityScope::Unit(slug), .. } => {
                         vec![slug.as_str().to_owned()]
                     }
                     _ => Vec::new(),
@@ -126,7 +118,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub fn demographics_of(&self, main: PatientId) -> Result<DemographicsContent, Error> {
+    pub fn demographics_of(&self, main: PatientId) -> Result<DemographicsContent> {
         let open = PatientRegistry::new(self)
             .decrypt_with_duplicates(main, &rows::patient(self.view(), main)?.ok_or(Error::Erased)?)?;
         Ok(open.combined.unwrap_or(open.content))
@@ -141,12 +133,11 @@ impl Privacy<'_> {
         actor: &Actor,
         scope: AffectedScope,
         after: Option<PatientId>,
-    ) -> Result<(Vec<(PatientId, DemographicsContent)>, bool), Error> {
-        self.authorize_read(actor, Module::Audit, None, Object::Many, None).await?;
-        let requests = self.requests.clone();
-        let opening = blocking(move || {
-            let page = Privacy::new(&requests).next_affected_patients(scope, after)?.into_iter();
-            page.map(|id| Ok((id, Privacy::new(&requests).demographics_of(id)?))).collect::<Result<Vec<_>, Error>>()
+    ) -> Result<(Vec<(PatientId, DemographicsContent)>, bool)> {
+        self.authorize_list(actor, Module::Audit, None).await?;
+        let opening = self.blocking(move |requests| {
+            let page = Privacy::new(requests).next_affected_patients(scope, after)?.into_iter();
+            page.map(|id| Ok((id, Privacy::new(requests).demographics_of(id)?))).collect::<Result<Vec<_>>>()
         });
         let page = opening.await.map_err(|_| Error::Busy)??;
         let notes = page.iter().map(|(id, _)| self.audit_read(actor, Object::Patient(*id), Some(*id), Some(0)));
@@ -157,7 +148,7 @@ impl Privacy<'_> {
 
     /// Returns the next page of affected patients. The list is computed for the first page, and again only if new audit entries
     /// affect it. Blocks.
-    fn next_affected_patients(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
+    fn next_affected_patients(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>> {
         let view = self.view();
         let open = || self.shared.affected.lock().unwrap_or_else(PoisonError::into_inner);
         let audit_head = rows::audit_head(view)?.sequence;
@@ -181,7 +172,7 @@ impl Privacy<'_> {
         &self,
         period: Interval,
         visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let view = self.view();
         let mut after = None;
         let mut uncounted = StatisticsBatch::default();
@@ -225,7 +216,7 @@ impl Privacy<'_> {
         &self,
         uncounted: StatisticsBatch,
         visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let StatisticsBatch { people, mut bookings, mut records } = uncounted;
         let view = self.view();
         let mut events = vec![Vec::new(); people.len()];

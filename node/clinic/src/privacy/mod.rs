@@ -8,25 +8,24 @@ pub mod patient_copy;
 pub(super) mod recovery_key;
 pub mod service;
 
-use super::pipeline::Error;
 use crate::drafts::commands::HOLD_VERSION;
 use crate::patients::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::frames::patient_binding;
-use crate::pipeline::handle;
+use crate::pipeline::{Error, Result, handle, is_allowed};
 use plantao_client::Id;
 use plantao_net::archive::{ErasedKey, ErasureList, PublicKey};
 use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::command::Tag;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::ListSignature;
 use plantao_node_rules::security::privacy;
 use plantao_node_rules::security::privacy::{
     ErasureListEntry, HoldRow, LIST_ENTRIES_MAX, LoadErasureList, RetentionPeriod,
 };
-use plantao_node_rules::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault, rows};
+use plantao_node_rules::{Actor, ClusterTime, Command, KeyId, PatientId, View, rows};
 use plantao_node_store::crypto::FrameKind;
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_text::Phrase;
@@ -64,11 +63,10 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// `Denied`.
-    pub async fn authorize_privacy(&self, actor: &Actor, action: Action) -> Result<Actor, Error> {
+    pub async fn authorize_privacy(&self, actor: &Actor, action: Action) -> Result<Actor> {
         let actor = self.actor_permitted_to(actor, Module::Privacy, action)?;
-        if check_access(&actor, Module::Privacy, action, None) == AccessDecision::Denied {
-            self.audit_read(&actor, Object::Many, None, None).await?;
-            return Err(Error::Denied);
+        if !is_allowed(&actor, Module::Privacy, action, None) {
+            return self.deny(&actor, Object::Many, None).await;
         }
         Ok(actor)
     }
@@ -81,7 +79,7 @@ impl Privacy<'_> {
         &self,
         actor: &Actor,
         patient: PatientId,
-    ) -> Result<Result<(RetentionPeriod, Vec<LegalHold>), ClusterTime>, Error> {
+    ) -> Result<Result<(RetentionPeriod, Vec<LegalHold>), ClusterTime>> {
         let actor = self.authorize_privacy(actor, Action::Review).await?;
         let row = rows::patient(self.view(), patient)?.ok_or(Error::NotFound(ObjectKind::Patient))?;
         let Some(term) = privacy::retention_period(self.view(), patient)? else {
@@ -105,7 +103,7 @@ impl Privacy<'_> {
         actor: &Actor,
         after: Option<PatientId>,
         limit: usize,
-    ) -> Result<(Vec<RetentionPeriod>, Option<PatientId>), Error> {
+    ) -> Result<(Vec<RetentionPeriod>, Option<PatientId>)> {
         self.authorize_privacy(actor, Action::Review).await?;
         let state = self.state().clone();
         let now = self.consensus().cluster_time();
@@ -121,7 +119,7 @@ impl Privacy<'_> {
         actor: &Actor,
         after: Option<PatientId>,
         limit: usize,
-    ) -> Result<Vec<LegalHold>, Error> {
+    ) -> Result<Vec<LegalHold>> {
         let actor = self.authorize_privacy(actor, Action::Review).await?;
         let mut holds = Vec::new();
         for (patient, row) in rows::legal_holds(self.view(), after, limit)? {
@@ -130,13 +128,11 @@ impl Privacy<'_> {
         Ok(holds)
     }
 
-    async fn decrypt_hold(&self, actor: &Actor, patient: PatientId, row: HoldRow) -> Result<LegalHold, Error> {
+    async fn decrypt_hold(&self, actor: &Actor, patient: PatientId, row: HoldRow) -> Result<LegalHold> {
         self.audit_read(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
         let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, FrameKind::Reason);
-        let reason = self
-            .key_even_if_hidden(patient)
-            .await
-            .and_then(|key| Ok(self.decrypt(&key, binding, &row.reason)?.to_vec()));
+        let key = self.key_even_if_hidden(patient).await;
+        let reason = key.and_then(|key| Ok(self.decrypt(&key, binding, &row.reason)?.to_vec()));
         let row = HoldRow { lifted_by: privacy::first_lift_approver(self.view(), &row)?, ..row };
         Ok(LegalHold { patient, reason: String::from_utf8_lossy(&default_if_erased(reason)?).into_owned(), row })
     }
@@ -145,7 +141,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// This node has no root key.
-    pub fn signing_keys(&self) -> Result<ArchiveKeys, Error> {
+    pub fn signing_keys(&self) -> Result<ArchiveKeys> {
         self.with_keys(|| self.keyring().archive_keys())
     }
 
@@ -153,7 +149,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// This node has no root key.
-    pub fn sign_erasure_list(&self, until: ClusterTime) -> Result<ErasureList, Error> {
+    pub fn sign_erasure_list(&self, until: ClusterTime) -> Result<ErasureList> {
         let keys = self.signing_keys()?;
         let mut list = self.unsigned_erasure_list(keys.signer().public_key(), until)?;
         list.signature = keys.signer().sign(list.signed_text().as_bytes());
@@ -164,17 +160,14 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn signed_erasure_list(&self) -> Result<Option<ErasureList>, Error> {
-        let Some(ListSignature { until, cluster_key: Tag(key), signature, .. }) =
-            rows::privacy_head(&**self.state())?.signature
-        else {
-            return Ok(None);
-        };
+    pub fn signed_erasure_list(&self) -> Result<Option<ErasureList>> {
+        let signed = rows::privacy_head(&**self.state())?.signature;
+        let Some(ListSignature { until, cluster_key: Tag(key), signature, .. }) = signed else { return Ok(None) };
         let list = ErasureList { signature: signature.to_vec(), ..self.unsigned_erasure_list(PublicKey(key), until)? };
         Ok(list.is_signed_by(&list.cluster_key).then_some(list))
     }
 
-    fn unsigned_erasure_list(&self, cluster_key: PublicKey, until: ClusterTime) -> Result<ErasureList, Error> {
+    fn unsigned_erasure_list(&self, cluster_key: PublicKey, until: ClusterTime) -> Result<ErasureList> {
         Ok(ErasureList {
             cluster_id: Id::from_bytes(*self.keyring().cluster().as_bytes()),
             cluster_key,
@@ -188,7 +181,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// The file is not an erasure list of this cluster; or as `Calls::write`.
-    pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<ErasureListLoadResult, Error> {
+    pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<ErasureListLoadResult> {
         let actor = self.authorize_privacy(actor, Action::Restore).await?;
         let mut loaded = ErasureListLoadResult::default();
         let mut lines = Vec::new();
@@ -217,10 +210,7 @@ impl Privacy<'_> {
         // The last, empty part ends the warning.
         for part in lines.chunks(LIST_ENTRIES_MAX).chain([[].as_slice()]) {
             let load = LoadErasureList { entries: part.to_vec(), is_verified: loaded.is_verified };
-            let number = self
-                .wait_until_applied(self.propose_once(actor, Command::LoadErasureList(load)).await?)
-                .await?
-                .confirmed_version()?;
+            let number = self.propose_confirmed(actor, Command::LoadErasureList(load)).await?;
             if let Some(row) = rows::erasure(self.view(), number)? {
                 loaded.erasures.push(number);
                 loaded.patients += row.patients.len();
@@ -236,7 +226,7 @@ impl Privacy<'_> {
         actor: Actor,
         lines: Vec<ErasureListEntry>,
         loaded: &mut ErasureListLoadResult,
-    ) -> Result<Vec<ErasureListEntry>, Error> {
+    ) -> Result<Vec<ErasureListEntry>> {
         let state = self.state().clone();
         let judging = blocking(move || {
             let judge = |line| may_have_changed_since_erasure(&*state, &line).map(|is_changed| (line, is_changed));
@@ -246,9 +236,7 @@ impl Privacy<'_> {
         for (line, is_changed) in judging.await.map_err(|_| Error::Busy)?? {
             if is_changed {
                 let load = LoadErasureList { entries: vec![line], is_verified: false };
-                self.wait_until_applied(self.propose_once(actor, Command::LoadErasureList(load)).await?)
-                    .await?
-                    .confirmed_version()?;
+                self.propose_confirmed(actor, Command::LoadErasureList(load)).await?;
                 loaded.hidden += 1;
             } else {
                 others.push(line);
@@ -261,7 +249,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub async fn wipe_patients_from_memory(&self) -> Result<(), ViewFault> {
+    pub async fn wipe_patients_from_memory(&self) -> ViewResult {
         PatientRegistry::new(self).drop_erased_names().await;
         self.keyring().clear_key_cache();
         self.install_keys()
@@ -271,7 +259,7 @@ impl Privacy<'_> {
 /// As [`privacy::is_changed_since_restore`], which assumes that an erasure is older than a restore. A newer erasure comes from a parallel
 /// timeline, and the point where the timelines forked is unknown. The rule itself must not change, because existing logs hold
 /// entries that it has accepted.
-fn may_have_changed_since_erasure(view: &dyn View, line: &ErasureListEntry) -> Result<bool, ViewFault> {
+fn may_have_changed_since_erasure(view: &dyn View, line: &ErasureListEntry) -> ViewResult<bool> {
     match rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default().last() {
         Some(last) if last.at >= line.at => privacy::is_changed_since_restore(view, line),
         Some(_) => privacy::is_changed_since_restore(view, &ErasureListEntry { at: ClusterTime::MIN, ..*line }),
@@ -280,7 +268,7 @@ fn may_have_changed_since_erasure(view: &dyn View, line: &ErasureListEntry) -> R
 }
 
 /// The erasure list of these rows.
-pub fn erased_keys(view: &dyn View) -> Result<Vec<ErasedKey>, ViewFault> {
+pub fn erased_keys(view: &dyn View) -> ViewResult<Vec<ErasedKey>> {
     let list = rows::erasure_list(view)?.into_iter();
     Ok(list.map(|(key, at)| ErasedKey { key: *key.as_bytes(), at_ms: at.millis() }).collect())
 }
@@ -294,7 +282,7 @@ fn list_expired(
     now: ClusterTime,
     mut after: Option<PatientId>,
     limit: usize,
-) -> Result<(Vec<RetentionPeriod>, Option<PatientId>), ViewFault> {
+) -> ViewResult<(Vec<RetentionPeriod>, Option<PatientId>)> {
     let mut expired = Vec::new();
     for _ in 0..SCANNED_MAX / rows::PAGE_ROWS_MAX {
         let page = rows::all_patient_ids(view, after, rows::PAGE_ROWS_MAX)?;

@@ -16,18 +16,16 @@ use crate::images::Files;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::ResponseGap;
 use crate::patients::PatientRegistry;
-use crate::pipeline::read::collect_pages;
-use crate::pipeline::{DecryptedPatient, DemographicsContent, Error, ImageContent};
+use crate::pipeline::lists::{bookings_of, consents_of, documents_of, images_of, records_of};
+use crate::pipeline::{DecryptedPatient, DemographicsContent, Error, ImageContent, Result};
 use crate::records::Records;
+use crate::records::allergies::AllergyDenial;
 use crate::records::chart::ChartRecord;
 use futures_util::future::try_join_all;
-use plantao_node_base::work::blocking;
-use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::rows::{
-    AgendaCursor, AgendaFilter, AgendaOwner, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
-};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::rows::ImageRow;
 use plantao_node_rules::security::dpo::{CopyRequestRow, privacy_case};
 use plantao_node_rules::{rows, *};
 use plantao_node_store::crypto::FrameKind;
@@ -126,13 +124,10 @@ impl Privacy<'_> {
         actor: &Actor,
         number: u32,
         from: PatientCopyCursor,
-    ) -> Result<(Vec<CopyItem>, Option<PatientCopyCursor>), Error> {
+    ) -> Result<(Vec<CopyItem>, Option<PatientCopyCursor>)> {
         let (actor, people) = Files::new(self).authorize_patient_copy(actor, number).await?;
-        let requests = self.requests.clone();
-        let page = blocking(move || Privacy::new(&requests).build_copy_page(&actor, &people, from))
-            .await
-            .map_err(|_| Error::Busy)?;
-        let (items, after) = page?;
+        let page = self.blocking(move |requests| Privacy::new(requests).build_copy_page(&actor, &people, from));
+        let (items, after) = page.await.map_err(|_| Error::Busy)??;
         let notes = items.iter().filter_map(CopyItem::object_to_audit);
         let notes = notes.map(|(object, patient, version)| self.audit_read(&actor, object, patient, Some(version)));
         try_join_all(notes.collect::<Vec<_>>()).await?;
@@ -145,7 +140,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub fn earlier_versions(&self, item: &CopyItem) -> Result<Vec<EarlierVersion>, Error> {
+    pub fn earlier_versions(&self, item: &CopyItem) -> Result<Vec<EarlierVersion>> {
         let before = |version: u32| (1..version).rev().take(EARLIER_MAX);
         let mut earlier = Vec::new();
         match item {
@@ -154,10 +149,8 @@ impl Privacy<'_> {
                 for version in before(open.version) {
                     let Some(kept) = rows::patient_version(self.view(), open.id, version)? else { continue };
                     let content = self.decrypt_patient(open.id, &row, version)?.content;
-                    earlier.push(EarlierVersion::Registration(
-                        kept.at,
-                        DemographicsContent { document: Vec::new(), ..content },
-                    ));
+                    let content = DemographicsContent { document: Vec::new(), ..content };
+                    earlier.push(EarlierVersion::Registration(kept.at, content));
                 }
             }
             CopyItem::Booking(id, row, ..) => {
@@ -176,17 +169,13 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub async fn patient_copy_warnings(
-        &self,
-        number: u32,
-    ) -> Result<(Vec<ResponseGap>, Option<crate::records::allergies::AllergyDenial>), Error> {
+    pub async fn patient_copy_warnings(&self, number: u32) -> Result<(Vec<ResponseGap>, Option<AllergyDenial>)> {
         let Some(patient) = privacy_case::<CopyRequestRow>(self.view(), number)?.map(|row| row.request.patient) else {
             return Ok(Default::default());
         };
         let gaps = Records::new(self).gaps_of_chart(patient).await?;
-        let duplicates = Records::new(self)
-            .allergies_of_duplicates(None, &gaps, &OutboxRequests::new(self).pending_warnings(patient)?)
-            .await?;
+        let undecided = OutboxRequests::new(self).pending_warnings(patient)?;
+        let duplicates = Records::new(self).allergies_of_duplicates(None, &gaps, &undecided).await?;
         Ok((gaps, Records::new(self).allergy_denial(patient, &duplicates)?))
     }
 
@@ -196,24 +185,21 @@ impl Privacy<'_> {
         actor: &Actor,
         people: &[PatientId],
         from: PatientCopyCursor,
-    ) -> Result<(Vec<CopyItem>, Option<ItemPosition>), Error> {
+    ) -> Result<(Vec<CopyItem>, Option<ItemPosition>)> {
         let section = SECTIONS[usize::from(from.section)];
         if section == PatientCopySection::Accesses {
             let (after_id, _) = from.after;
             let after_sequence = u64::try_from(u128::from_be_bytes(after_id)).unwrap_or(u64::MAX);
             let patient = *people.first().ok_or(Error::Erased)?;
             let query = AccessQuery { patient, since: ClusterTime::MIN, after_sequence };
-            let found =
-                Audit::new(self).add_names(Audit::new(self).access_events(&Actor { unit: None, ..*actor }, query)?)?;
+            let found = Audit::new(self).named_accesses(&Actor { unit: None, ..*actor }, query)?;
             let last = found.last().filter(|_| found.len() == PAGE_MAX).map(|last| last.event.entry.sequence);
-            return Ok((
-                found.into_iter().map(CopyItem::Access).collect(),
-                last.map(|last| (u128::from(last).to_be_bytes(), 0)),
-            ));
+            let after = last.map(|last| (u128::from(last).to_be_bytes(), 0));
+            return Ok((found.into_iter().map(CopyItem::Access).collect(), after));
         }
         let mut places = Vec::new();
         for patient in people {
-            collect_item_positions(self.view(), section, *patient, &mut places)?;
+            places.extend(item_positions(self.view(), section, *patient)?);
         }
         // The few registrations fit into one page, and keep the main one first.
         if section != PatientCopySection::Registrations {
@@ -234,11 +220,7 @@ impl Privacy<'_> {
     }
 
     /// Reads one item, and returns its approximate size too.
-    fn read_copy_item(
-        &self,
-        section: PatientCopySection,
-        (id, version): ItemPosition,
-    ) -> Result<(CopyItem, usize), Error> {
+    fn read_copy_item(&self, section: PatientCopySection, (id, version): ItemPosition) -> Result<(CopyItem, usize)> {
         let view = self.view();
         Ok(match section {
             PatientCopySection::Registrations | PatientCopySection::Accesses => {
@@ -273,9 +255,7 @@ impl Privacy<'_> {
                 let id = ImageId::from_bytes(id);
                 let row = rows::image(view, id)?.ok_or(Error::Erased)?;
                 let key = self.data_key_of(row.owner())?.ok_or(Error::Erased)?;
-                let sha256 = self.decrypt_image_digests(&key, id, &row)?.sha256;
-                let content =
-                    ImageContent { sha256, ..self.decrypt_image_metadata(&key, row.owner(), id, &row.content)? };
+                let content = self.decrypt_file_details(&key, id, &row)?;
                 let size = content.remarks.len() + content.document().len();
                 (CopyItem::File(id, row, content), size)
             }
@@ -283,52 +263,18 @@ impl Privacy<'_> {
     }
 }
 
-fn collect_item_positions(
-    view: &dyn View,
-    section: PatientCopySection,
-    patient: PatientId,
-    places: &mut Vec<ItemPosition>,
-) -> Result<(), ViewFault> {
-    let file = |(id, row): &(ImageId, ImageRow)| ImageCursor { at: row.taken_at, image: *id };
+fn item_positions(view: &dyn View, section: PatientCopySection, id: PatientId) -> ViewResult<Vec<ItemPosition>> {
     let in_use = |(id, row): (ImageId, ImageRow)| row.withdrawal.is_none().then_some((*id.as_bytes(), 1));
-    match section {
-        PatientCopySection::Registrations => places.push((*patient.as_bytes(), 1)),
-        PatientCopySection::Accesses => {}
-        PatientCopySection::Bookings => {
-            let of = AgendaOwner::Patient(patient);
-            let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
-            let found = collect_pages(
-                |after| rows::agenda_bookings(view, of, ever, AgendaFilter::All, after, PAGE_ROWS_MAX),
-                |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
-            );
-            places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));
-        }
-        PatientCopySection::Consents => {
-            let found =
-                collect_pages(|after| rows::consents_of_patient(view, patient, after, PAGE_ROWS_MAX), |(id, _)| *id);
-            places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));
-        }
+    Ok(match section {
+        PatientCopySection::Registrations => vec![(*id.as_bytes(), 1)],
+        PatientCopySection::Accesses => Vec::new(),
+        PatientCopySection::Bookings => bookings_of(view, id)?.iter().map(|(id, _)| (*id.as_bytes(), 1)).collect(),
+        PatientCopySection::Consents => consents_of(view, id)?.iter().map(|(id, _)| (*id.as_bytes(), 1)).collect(),
         PatientCopySection::Records => {
-            let found = collect_pages(
-                |after| rows::records_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
-                |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
-            );
-            for (id, row) in found?.into_iter().filter(|(_, row)| row.withdrawn_in.is_none()) {
-                places.extend((1..=row.version).map(|version| (*id.as_bytes(), version)));
-            }
+            let records = records_of(view, id)?.into_iter().filter(|(_, row)| row.withdrawn_in.is_none());
+            records.flat_map(|(id, row)| (1..=row.version).map(move |version| (*id.as_bytes(), version))).collect()
         }
-        PatientCopySection::Images => {
-            let found = collect_pages(
-                |after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
-                file,
-            );
-            places.extend(found?.into_iter().filter_map(in_use));
-        }
-        PatientCopySection::Documents => {
-            let found =
-                collect_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), file);
-            places.extend(found?.into_iter().filter_map(in_use));
-        }
-    }
-    Ok(())
+        PatientCopySection::Images => images_of(view, id)?.into_iter().filter_map(in_use).collect(),
+        PatientCopySection::Documents => documents_of(view, id)?.into_iter().filter_map(in_use).collect(),
+    })
 }

@@ -2,7 +2,7 @@
 //! response to the operator who asked.
 
 use super::Privacy;
-use crate::pipeline::{Error, WriteResult};
+use crate::pipeline::{Error, Result, WriteResult};
 use plantao_net::archive::PublicKey;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::people::{AccessChange, ManagePerson};
@@ -23,7 +23,7 @@ impl Privacy<'_> {
         cause: RotationCause,
         units: Vec<NodeId>,
         cost: PassphraseCost,
-    ) -> Result<(KeyId, Zeroizing<String>), Error> {
+    ) -> Result<(KeyId, Zeroizing<String>)> {
         if cause == RotationCause::RecoveryKeyLost {
             self.check_has_root_key().await?;
         } else {
@@ -46,7 +46,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// The recovery key is wrong, or this node has no root key.
-    pub async fn decrypt_with_recovery_key(&self, typed: &str, proposed: Option<KeyId>) -> Result<RootKey, Error> {
+    pub async fn decrypt_with_recovery_key(&self, typed: &str, proposed: Option<KeyId>) -> Result<RootKey> {
         let index = self.check_has_root_key().await?;
         let slot = match proposed {
             None => rows::recovery_slot(self.view())?.ok_or(Error::Damaged)?,
@@ -68,11 +68,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn record_recovery_key_check(
-        &self,
-        operator: Actor,
-        proposed: Option<KeyId>,
-    ) -> Result<WriteResult, Error> {
+    pub async fn record_recovery_key_check(&self, operator: Actor, proposed: Option<KeyId>) -> Result<WriteResult> {
         self.propose_once(operator, Command::NoteRecoveryKeyCheck(NoteRecoveryKeyCheck { proposed })).await
     }
 
@@ -80,19 +76,19 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn confirm_person_by_recovery_key(&self, operator: Actor, person: ActorId) -> Result<WriteResult, Error> {
+    pub async fn confirm_person_by_recovery_key(&self, operator: Actor, person: ActorId) -> Result<WriteResult> {
         let change = AccessChange::recovery_key_confirmation(self.view())?;
         self.propose_once(operator, Command::ManagePerson(ManagePerson(person, change))).await
     }
 
     /// Returns how many rotations led to this cluster key.
-    pub fn rotation_count_of(&self, key: &PublicKey) -> Result<u32, Error> {
+    pub fn rotation_count_of(&self, key: &PublicKey) -> Result<u32> {
         let mut rotations = (1..).zip(rows::cluster_signing_keys(&**self.state())?);
         Ok(rotations.find(|(_, row)| row.after.to_bytes() == key.to_bytes()).map_or(0, |(count, _)| count))
     }
 
     /// Catches up, checks that this node has the root key, and returns the log index.
-    async fn check_has_root_key(&self) -> Result<u64, Error> {
+    async fn check_has_root_key(&self) -> Result<u64> {
         let index = self.catch_up().await?;
         self.reload_keys_if_rotated()?;
         if self.keyring().is_sealed() { Err(Error::Sealed) } else { Ok(index) }

@@ -1,21 +1,19 @@
 //! Lists the objects that may belong to a selection, in its order. Nothing here decrypts content or checks a permission.
 
 use super::selection::{BookingQuery, ResourceType, SearchToken, SelectionCursor};
-use crate::calls::reach::bookings_of;
 use crate::drafts::search_tokens::SearchTokens;
-use crate::pipeline::read::{collect_pages, page_across_registrations, readable_registrations};
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::lists::{bookings_of, consents_of, documents_of, images_of, records_of};
+use crate::pipeline::read::{Booking, page_across_registrations, readable_registrations};
+use crate::pipeline::{Error, Requests, Result};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::agenda::{Block, overlapping_blocks};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::Resource;
-use plantao_node_rules::rows::{
-    AgendaCursor, AgendaFilter, AgendaOwner, AppointmentRow, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
-    RecordRow,
-};
-use plantao_node_rules::{AppointmentId, ClusterTime, ImageId, PatientId, RecordId, UnitId, View, ViewFault, rows};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, AppointmentRow};
+use plantao_node_rules::{AppointmentId, ClusterTime, ImageId, PatientId, UnitId, View, rows};
 use plantao_text::Phrase;
 use std::collections::BTreeSet;
 
@@ -58,7 +56,7 @@ impl CandidateBatch {
     }
 }
 
-pub(super) fn patient_candidates(view: &dyn View, after: Option<SelectionCursor>) -> Result<CandidateBatch, ViewFault> {
+pub(super) fn patient_candidates(view: &dyn View, after: Option<SelectionCursor>) -> ViewResult<CandidateBatch> {
     let ids = rows::all_patient_ids(view, after.map(|after| PatientId::from_bytes(after.id)), BATCH_ROWS)?;
     let patients = ids.iter().map(|id| (0, Object::Patient(*id)));
     Ok(CandidateBatch { is_last: ids.len() < BATCH_ROWS, ..CandidateBatch::whole_list(patients) })
@@ -68,7 +66,7 @@ pub(super) fn booking_candidates(
     requests: &Requests,
     query: &BookingQuery,
     after: Option<SelectionCursor>,
-) -> Result<CandidateBatch, Error> {
+) -> Result<CandidateBatch> {
     let mut batch = next_bookings(requests, query, after.filter(|_| query.order == Ascending))?;
     while query.order != Ascending && !batch.is_last {
         if batch.candidates.len() > REVERSED_MAX {
@@ -82,33 +80,24 @@ pub(super) fn booking_candidates(
     Ok(batch.sorted(query.order))
 }
 
-fn ids_with_identifiers(requests: &Requests, identifiers: &[SearchToken]) -> Result<BTreeSet<[u8; 16]>, Error> {
-    let found = identifiers
-        .iter()
-        .map(|one| SearchTokens::new(requests).find_by_identifier(&one.value))
-        .collect::<Result<Vec<_>, _>>()?;
-    Ok(found.into_iter().flatten().collect())
+fn ids_with_identifiers(requests: &Requests, identifiers: &[SearchToken]) -> Result<BTreeSet<[u8; 16]>> {
+    let mut ids = BTreeSet::new();
+    for token in identifiers {
+        ids.extend(SearchTokens::new(requests).find_by_identifier(&token.value)?);
+    }
+    Ok(ids)
 }
 
-pub(super) fn files_with_identifiers(
-    requests: &Requests,
-    identifiers: &[SearchToken],
-) -> Result<Vec<DatedObject>, Error> {
+pub(super) fn files_with_identifiers(requests: &Requests, identifiers: &[SearchToken]) -> Result<Vec<DatedObject>> {
     let mut files = Vec::new();
     for id in ids_with_identifiers(requests, identifiers)?.into_iter().map(ImageId::from_bytes) {
-        files.extend(
-            rows::image(requests.view(), id)?
-                .map(|row| (Some((row.taken_at, row.unit)), row.category().audit_object(id))),
-        );
+        let row = rows::image(requests.view(), id)?;
+        files.extend(row.map(|row| (Some((row.taken_at, row.unit)), row.category().audit_object(id))));
     }
     Ok(files)
 }
 
-fn next_bookings(
-    requests: &Requests,
-    query: &BookingQuery,
-    last: Option<SelectionCursor>,
-) -> Result<CandidateBatch, Error> {
+fn next_bookings(requests: &Requests, query: &BookingQuery, last: Option<SelectionCursor>) -> Result<CandidateBatch> {
     let view = requests.view();
     let after = last.map(|SelectionCursor { rank, id }| AgendaCursor {
         start: ClusterTime::saturating_from_millis(rank),
@@ -121,13 +110,9 @@ fn next_bookings(
         _ => AgendaFilter::All,
     };
     let list = |of| rows::agenda_bookings(view, of, query.start, show, after, BATCH_ROWS);
-    let place = |(id, row): &(AppointmentId, AppointmentRow)| {
-        SelectionCursor::new(row.slot.interval.start.millis(), Object::Appointment(*id))
-    };
-    let bookings = match (
-        query.patient,
-        query.practitioner.map(AgendaOwner::Practitioner).or(query.room.map(AgendaOwner::Room)),
-    ) {
+    let place = |(id, row): &Booking| SelectionCursor::new(row.slot.interval.start.millis(), Object::Appointment(*id));
+    let resource = query.practitioner.map(AgendaOwner::Practitioner).or(query.room.map(AgendaOwner::Room));
+    let bookings = match (query.patient, resource) {
         (Some(patient), _) => {
             page_across_registrations(view, patient, Ascending, BATCH_ROWS, |id| list(AgendaOwner::Patient(id)), place)?
         }
@@ -155,7 +140,7 @@ fn next_bookings(
             && query.practitioner.is_none_or(|id| id == row.slot.practitioner)
             && query.room.is_none_or(|id| id == row.slot.room)
     };
-    let candidate = |booking: &(AppointmentId, AppointmentRow)| {
+    let candidate = |booking: &Booking| {
         let (id, row) = booking;
         (place(booking), if fits(row) { Candidate::Object(Object::Appointment(*id)) } else { Candidate::Skipped })
     };
@@ -184,7 +169,7 @@ pub(super) fn chart_objects(
     view: &dyn View,
     patient: PatientId,
     only: Option<ResourceType>,
-) -> Result<Vec<DatedObject>, ViewFault> {
+) -> ViewResult<Vec<DatedObject>> {
     let wants = |kind| only.is_none_or(|only| only == kind);
     let mut objects = Vec::new();
     for id in readable_registrations(view, patient)? {
@@ -196,13 +181,12 @@ pub(super) fn chart_objects(
             }
         }
         if wants(ResourceType::Consent) {
-            let page = |after| rows::consents_of_patient(view, id, after, PAGE_ROWS_MAX);
-            for (id, row) in collect_pages(page, |(id, _)| *id)? {
+            for (id, row) in consents_of(view, id)? {
                 add(row.valid_from, row.unit, Object::Consent(id));
             }
         }
         if wants(ResourceType::Document) {
-            for (id, row) in files_of(view, id)? {
+            for (id, row) in images_of(view, id)?.into_iter().chain(documents_of(view, id)?) {
                 add(row.taken_at, row.unit, row.category().audit_object(id));
             }
         }
@@ -215,22 +199,4 @@ pub(super) fn chart_objects(
         }
     }
     Ok(objects)
-}
-
-fn records_of(view: &dyn View, patient: PatientId) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {
-    collect_pages(
-        |after| rows::records_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
-        |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
-    )
-}
-
-fn files_of(view: &dyn View, patient: PatientId) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
-    let place = |(id, row): &(ImageId, ImageRow)| ImageCursor { at: row.taken_at, image: *id };
-    let mut files =
-        collect_pages(|after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX), place)?;
-    files.extend(collect_pages(
-        |after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX),
-        place,
-    )?);
-    Ok(files)
 }

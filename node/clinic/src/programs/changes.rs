@@ -4,13 +4,14 @@
 use super::candidates::{BATCH_ROWS, Candidate, CandidateBatch, chart_objects};
 use super::selection::{ResourceType, SelectionCursor};
 use crate::drafts::search_tokens::SearchTokens;
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Requests, Result};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{AuditStart, PAGE_ROWS_MAX};
 use plantao_node_rules::{Actor, ClusterTime, View, ViewFault, rows};
 
 /// Whether a restore or a quorum recovery happened since `since`. Either may have lost changes from before it.
-pub(super) fn is_recovered_since(view: &dyn View, since: ClusterTime) -> Result<bool, ViewFault> {
+pub(super) fn is_recovered_since(view: &dyn View, since: ClusterTime) -> ViewResult<bool> {
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     Ok(recoveries.last().is_some_and(|last| since < last.at))
 }
@@ -20,16 +21,14 @@ pub(super) fn next_changes(
     actor: &Actor,
     since: ClusterTime,
     after: Option<SelectionCursor>,
-) -> Result<CandidateBatch, Error> {
+) -> Result<CandidateBatch> {
     let view = requests.view();
     let entries = match after {
         Some(after) => rows::audit_from_sequence(view, after.rank.unsigned_abs(), PAGE_ROWS_MAX)?,
-        None => rows::audit_entries(
-            view,
-            AuditStart::Index(rows::log_index_at_time(view, since)?),
-            u64::MAX,
-            PAGE_ROWS_MAX,
-        )?,
+        None => {
+            let from = AuditStart::Index(rows::log_index_at_time(view, since)?);
+            rows::audit_entries(view, from, u64::MAX, PAGE_ROWS_MAX)?
+        }
     };
     let mut batch = CandidateBatch { candidates: Vec::new(), is_last: entries.len() < PAGE_ROWS_MAX };
     let mut objects = 0;
@@ -59,7 +58,7 @@ pub(super) fn next_changes(
     Ok(batch)
 }
 
-fn objects_changed_by(view: &dyn View, actor: &Actor, entry: &AuditEntry) -> Result<Vec<Object>, ViewFault> {
+fn objects_changed_by(view: &dyn View, actor: &Actor, entry: &AuditEntry) -> ViewResult<Vec<Object>> {
     let Some(patient) = entry.patient else { return Ok(Vec::new()) };
     let of_chart = |only| {
         Ok::<_, ViewFault>(Vec::from_iter(chart_objects(view, patient, only)?.into_iter().map(|(_, object)| object)))

@@ -12,10 +12,8 @@ use serde_json::Value;
 impl ResourceType {
     pub fn from_name(name: &str) -> Option<Self> {
         let records = RECORD_TYPES.into_iter().map(|(name, ..)| Self::Record(name));
-        [Self::Patient, Self::Appointment, Self::Consent, Self::Document]
-            .into_iter()
-            .chain(records)
-            .find(|one| one.name() == name)
+        let others = [Self::Patient, Self::Appointment, Self::Consent, Self::Document];
+        others.into_iter().chain(records).find(|one| one.name() == name)
     }
 }
 
@@ -47,12 +45,8 @@ pub(super) fn matches_given_and_family_name(query: &PatientQuery, person: &Demog
         return true;
     }
     let words = |text: &str| {
-        Vec::from_iter(
-            fold_case_and_accents(text)
-                .split(|c: char| !c.is_alphanumeric())
-                .filter(|it| !it.is_empty())
-                .map(str::to_owned),
-        )
+        let folded = fold_case_and_accents(text);
+        Vec::from_iter(folded.split(|c: char| !c.is_alphanumeric()).filter(|it| !it.is_empty()).map(str::to_owned))
     };
     let has = |part: &[String], query| words(query).iter().all(|start| part.iter().any(|word| word.starts_with(start)));
     let resource: Value = serde_json::from_slice(&person.document).unwrap_or_default();

@@ -14,7 +14,7 @@ use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::ResponseGap;
 use crate::patients::PatientRegistry;
-use crate::pipeline::{Error, ImageContent};
+use crate::pipeline::{Error, ImageContent, Result};
 use crate::records::Records;
 use futures_util::future::{BoxFuture, try_join_all};
 use plantao_node_base::work::blocking;
@@ -31,14 +31,14 @@ impl Programs<'_> {
         actor: Actor,
         selection: Selection,
         extent: PageOrCount,
-    ) -> BoxFuture<'_, Result<SelectionPage, Error>> {
+    ) -> BoxFuture<'_, Result<SelectionPage>> {
         Box::pin(async move {
             let _permit = self.acquire_permit()?;
             let mut page = match selection {
-                Selection::One(kind, id) => SelectionPage {
-                    objects: vec![self.select_one(&actor, kind, id).await?],
-                    ..SelectionPage::default()
-                },
+                Selection::One(kind, id) => {
+                    let objects = vec![self.select_one(&actor, kind, id).await?];
+                    SelectionPage { objects, ..SelectionPage::default() }
+                }
                 _ => self.select_many(actor, selection, extent).await?,
             };
             let reads = page.objects.iter().filter_map(|one| one.read);
@@ -52,7 +52,7 @@ impl Programs<'_> {
         })
     }
 
-    async fn select_one(&self, actor: &Actor, kind: ResourceType, id: [u8; 16]) -> Result<SelectedObject, Error> {
+    async fn select_one(&self, actor: &Actor, kind: ResourceType, id: [u8; 16]) -> Result<SelectedObject> {
         let record = Object::Record(RecordId::from_bytes(id));
         let file = ImageId::from_bytes(id);
         let object = match kind {
@@ -70,23 +70,16 @@ impl Programs<'_> {
         if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
     }
 
-    async fn select_many(
-        &self,
-        actor: Actor,
-        selection: Selection,
-        extent: PageOrCount,
-    ) -> Result<SelectionPage, Error> {
-        let mut page = SelectionPage {
-            time: rows::audit_head(self.view())?.last_time.unwrap_or_default(),
-            ..SelectionPage::default()
-        };
+    async fn select_many(&self, actor: Actor, selection: Selection, extent: PageOrCount) -> Result<SelectionPage> {
+        let time = rows::audit_head(self.view())?.last_time.unwrap_or_default();
+        let mut page = SelectionPage { time, ..SelectionPage::default() };
         let mut indexed = None;
         match &selection {
             Selection::PatientQuery(asked) if *asked != PatientQuery::default() => {
                 indexed = Some(self.patients_for_program(asked).await?)
             }
             Selection::ChartQuery(ChartQuery { patient: None, .. }) => {
-                self.authorize_read(&actor, Module::Documents, actor.unit, Object::Many, None).await?;
+                self.authorize_list(&actor, Module::Documents, actor.unit).await?;
                 page.gaps = OutboxRequests::new(self).gaps_of_cluster(actor.unit)?;
             }
             Selection::ChartQuery(ChartQuery { patient: Some(patient), only, .. }) => {
@@ -96,10 +89,10 @@ impl Programs<'_> {
             }
             Selection::BookingQuery(asked) => {
                 let mut unit = asked.unit.or(actor.unit);
-                self.authorize_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
+                self.authorize_list(&actor, Module::Agenda, unit).await?;
                 for resource in candidates::queried_resources(asked) {
                     unit = Some(self.unit_of_resource(resource)?);
-                    self.authorize_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
+                    self.authorize_list(&actor, Module::Agenda, unit).await?;
                 }
                 if let Some(patient) = asked.patient {
                     self.authorize_and_audit_list(&actor, patient, Module::Agenda).await?;
@@ -120,36 +113,30 @@ impl Programs<'_> {
                 page.gaps.push(ResponseGap::Unindexed);
                 break;
             }
-            *is_lacking = gaps.iter().any(|gap| {
-                !matches!(
-                    gap,
-                    ResponseGap::SilentUnit { .. } | ResponseGap::Undelivered { .. } | ResponseGap::CutOff { .. }
-                )
-            });
+            use ResponseGap::{CutOff, SilentUnit, Undelivered};
+            *is_lacking = gaps.iter().any(|gap| !matches!(gap, SilentUnit { .. } | Undelivered { .. } | CutOff { .. }));
         }
         Ok(page)
     }
 
     /// Returns a chart's gaps, without duplicates beyond the program's reach. A program could otherwise register a namesake to
     /// learn who is a patient elsewhere.
-    async fn gaps_for_program(&self, actor: &Actor, patient: PatientId) -> Result<Vec<ResponseGap>, Error> {
+    async fn gaps_for_program(&self, actor: &Actor, patient: PatientId) -> Result<Vec<ResponseGap>> {
         let mut gaps = Vec::new();
         for gap in Records::new(self).gaps_of_chart(patient).await? {
-            let is_known = match &gap {
-                ResponseGap::Duplicates(others) => others
-                    .iter()
-                    .map(|id| reaches_patient(self.view(), actor, *id))
-                    .collect::<Result<Vec<_>, _>>()?
-                    .contains(&true),
-                _ => true,
-            };
-            gaps.extend(is_known.then_some(gap));
+            if let ResponseGap::Duplicates(others) = &gap {
+                let reached = others.iter().map(|id| reaches_patient(self.view(), actor, *id));
+                if !reached.collect::<Result<Vec<_>, _>>()?.contains(&true) {
+                    continue;
+                }
+            }
+            gaps.push(gap);
         }
         Ok(gaps)
     }
 
     /// Even an empty list or a count reveals something about a patient, so it is audited as a read.
-    async fn authorize_and_audit_list(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<(), Error> {
+    async fn authorize_and_audit_list(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<()> {
         let object = if module == Module::Agenda { Object::Patient(patient) } else { Object::Many };
         self.authorize_read(actor, module, actor.unit, object, Some(patient)).await?;
         if Calls::new(self).authorize_object(actor, Object::Patient(patient), ObjectKind::Patient).await?.is_gone {
@@ -158,7 +145,7 @@ impl Programs<'_> {
         self.audit_read(actor, object, Some(patient), Some(0)).await
     }
 
-    fn unit_of_resource(&self, resource: Resource) -> Result<UnitId, Error> {
+    fn unit_of_resource(&self, resource: Resource) -> Result<UnitId> {
         match resource {
             Resource::Practitioner(id) => {
                 Ok(rows::practitioner(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Practitioner))?.unit)
@@ -175,7 +162,7 @@ impl Programs<'_> {
         actor: &Actor,
         object: Object,
         head: ObjectAccessFacts,
-    ) -> Result<SelectedObject, Error> {
+    ) -> Result<SelectedObject> {
         let view = self.view();
         let id = id_of(object);
         let gone = |kind| SelectedObject { kind, id, changed_at: None, content: SelectedContent::Gone, read: None };
@@ -184,36 +171,22 @@ impl Programs<'_> {
             Object::Patient(id) => {
                 let row = rows::patient(view, id)?.ok_or(Error::Erased)?;
                 let at = rows::patient_version(view, id, row.version)?.ok_or(Error::Erased)?.at;
-                (
-                    ResourceType::Patient,
-                    row.version,
-                    at,
-                    SelectedContent::Patient(
-                        PatientRegistry::new(self).decrypt_with_duplicates(id, &row)?.without_hidden_columns(actor),
-                    ),
-                )
+                let open = PatientRegistry::new(self).decrypt_with_duplicates(id, &row)?.without_hidden_columns(actor);
+                (ResourceType::Patient, row.version, at, SelectedContent::Patient(open))
             }
             Object::Appointment(id) => {
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
                 let document = HiddenFields::new(self).visible_document(actor, id, &row)?;
                 let texts = self.booking_texts(id, &row, &row.corrections)?;
-                (
-                    ResourceType::Appointment,
-                    row.version,
-                    row.changed_at,
-                    SelectedContent::Booking { row, document, texts },
-                )
+                let kind = ResourceType::Appointment;
+                (kind, row.version, row.changed_at, SelectedContent::Booking { row, document, texts })
             }
             Object::Record(id) => {
                 let row = rows::record(view, id)?.ok_or(Error::Erased)?;
                 let version = row.version;
                 let open = self.decrypt_record(id, row, version)?;
-                (
-                    type_of_record(&open.row.kind, &open.document),
-                    version,
-                    open.written_at,
-                    SelectedContent::Record(open),
-                )
+                let kind = type_of_record(&open.row.kind, &open.document);
+                (kind, version, open.written_at, SelectedContent::Record(open))
             }
             Object::Consent(id) => {
                 let row = rows::consent(view, id)?.ok_or(Error::Erased)?;
@@ -225,34 +198,23 @@ impl Programs<'_> {
             Object::Image(id) | Object::Document(id) => {
                 let row = rows::image(view, id)?.ok_or(Error::Erased)?;
                 let content = self.metadata_if_readable(id, &row)?;
-                let newer = SearchTokens::new(self)
-                    .replacement_of(id, &row)?
-                    .map(|newer| rows::image(view, newer))
-                    .transpose()?
-                    .flatten();
-                (
-                    ResourceType::Document,
-                    1,
-                    newer.as_ref().unwrap_or(&row).committed_at,
-                    SelectedContent::File(row, content),
-                )
+                let newer = SearchTokens::new(self).replacement_of(id, &row)?;
+                let newer = newer.map(|newer| rows::image(view, newer)).transpose()?.flatten();
+                let at = newer.as_ref().unwrap_or(&row).committed_at;
+                (ResourceType::Document, 1, at, SelectedContent::File(row, content))
             }
             _ => return Err(Error::Denied),
         };
         let read = Some((object, head.patient, version));
-        Ok(if head.is_gone {
-            gone(kind)
-        } else {
-            SelectedObject { kind, id, changed_at: Some(changed_at), content, read }
-        })
+        let changed_at = Some(changed_at);
+        Ok(if head.is_gone { gone(kind) } else { SelectedObject { kind, id, changed_at, content, read } })
     }
 
-    fn metadata_if_readable(&self, id: ImageId, row: &rows::ImageRow) -> Result<Option<ImageContent>, Error> {
+    fn metadata_if_readable(&self, id: ImageId, row: &rows::ImageRow) -> Result<Option<ImageContent>> {
         if images::file_read_rejection(self.view(), row, self.consensus().applied_progress().time)?.is_some() {
             return Ok(None);
         }
         let key = self.data_key_of(row.owner())?.ok_or(Error::Erased)?;
-        let sha256 = self.decrypt_image_digests(&key, id, row)?.sha256;
-        Ok(Some(ImageContent { sha256, ..self.decrypt_image_metadata(&key, row.owner(), id, &row.content)? }))
+        self.decrypt_file_details(&key, id, row).map(Some)
     }
 }

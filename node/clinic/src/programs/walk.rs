@@ -1,16 +1,15 @@
 //! Goes through the candidates of one selection until a page is full. It blocks its thread.
 
 use super::candidates::{Candidate, CandidateBatch};
-use super::changes;
 use super::document::{matches_given_and_family_name, matches_queried_codes, record_lasts_until};
 use super::selection::{
     PageOrCount, ResourceType, SearchToken, SelectedContent, SelectedObject, Selection, SelectionCursor, SelectionPage,
 };
-use super::{Programs, candidates};
+use super::{Programs, candidates, changes};
 use crate::calls::reach::{ObjectAccessFacts, program_may_hold_patient_copy, reaches_patient};
 use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::gaps::ResponseGap;
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Error, Requests, Result};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::{Actor, ClusterTime, ImageId, PatientId, Role};
 use std::collections::btree_map::Entry;
@@ -49,7 +48,7 @@ impl SelectionScan {
         Self { requests, actor, selection, indexed, reached: BTreeMap::new(), listed: BTreeSet::new(), page }
     }
 
-    pub(super) fn run(mut self, extent: PageOrCount) -> Result<SelectionPage, Error> {
+    pub(super) fn run(mut self, extent: PageOrCount) -> Result<SelectionPage> {
         let (first, size, mut looks) = match extent {
             PageOrCount::Page { after, size } => (after, Some(size), CANDIDATES_MAX),
             PageOrCount::Count => (None, None, COUNTED_MAX),
@@ -88,7 +87,7 @@ impl SelectionScan {
         }
     }
 
-    fn next_candidates(&mut self, after: Option<SelectionCursor>) -> Result<CandidateBatch, Error> {
+    fn next_candidates(&mut self, after: Option<SelectionCursor>) -> Result<CandidateBatch> {
         let view = self.requests.view();
         Ok(match (&self.selection, self.indexed.take()) {
             (_, Some(ids)) => CandidateBatch::whole_list(ids.into_iter().map(|id| (0, Object::Patient(id)))),
@@ -127,7 +126,7 @@ impl SelectionScan {
         })
     }
 
-    fn evaluate_candidate(&mut self, candidate: Candidate) -> Result<Option<SelectedObject>, Error> {
+    fn evaluate_candidate(&mut self, candidate: Candidate) -> Result<Option<SelectedObject>> {
         let (object, was_own) = match candidate {
             Candidate::Object(object) => (object, false),
             Candidate::OwnBooking(object) => (object, true),
@@ -141,11 +140,8 @@ impl SelectionScan {
             Candidate::Chart(patient) => return self.followed_chart_entry(patient).map(|_| None),
             Candidate::Skipped => return Ok(None),
         };
-        let Some(head) =
-            ObjectAccessFacts::read(self.requests.view(), object)?.filter(|_| !self.listed.contains(&object))
-        else {
-            return Ok(None);
-        };
+        let head = ObjectAccessFacts::read(self.requests.view(), object)?;
+        let Some(head) = head.filter(|_| !self.listed.contains(&object)) else { return Ok(None) };
         let is_visible =
             self.reaches_patient(head.patient)? && head.is_readable_by_role(self.requests.view(), &self.actor)?;
         if !is_visible
@@ -168,15 +164,12 @@ impl SelectionScan {
             return Ok(None);
         }
         self.listed.insert(object);
-        let found = Programs::new(&self.requests).decrypt_selected(
-            &self.actor,
-            object,
-            ObjectAccessFacts { is_gone: head.is_gone || !is_visible, ..head },
-        )?;
+        let head = ObjectAccessFacts { is_gone: head.is_gone || !is_visible, ..head };
+        let found = Programs::new(&self.requests).decrypt_selected(&self.actor, object, head)?;
         Ok(self.matches_content(&found)?.then_some(found))
     }
 
-    fn reaches_patient(&mut self, patient: PatientId) -> Result<bool, Error> {
+    fn reaches_patient(&mut self, patient: PatientId) -> Result<bool> {
         Ok(match self.reached.entry(patient) {
             Entry::Occupied(known) => *known.get(),
             Entry::Vacant(unknown) => *unknown.insert(reaches_patient(self.requests.view(), &self.actor, patient)?),
@@ -184,13 +177,13 @@ impl SelectionScan {
     }
 
     /// Returns the patient's entry in [`SelectionPage::charts`], if the program follows that chart.
-    fn followed_chart_entry(&mut self, patient: PatientId) -> Result<Option<&mut bool>, Error> {
+    fn followed_chart_entry(&mut self, patient: PatientId) -> Result<Option<&mut bool>> {
         let follows = matches!(self.selection, Selection::Changes { .. }) && self.actor.role == Role::Integration;
         Ok((follows && self.reaches_patient(patient)?).then(|| self.page.charts.entry(patient).or_default()))
     }
 
     /// Applies the selection's criteria that need the decrypted content.
-    fn matches_content(&mut self, found: &SelectedObject) -> Result<bool, Error> {
+    fn matches_content(&mut self, found: &SelectedObject) -> Result<bool> {
         let is_identified = |tokens: &[SearchToken]| {
             tokens.is_empty() || tokens.iter().any(|token| token.matches_identifier_in(found.content.document()))
         };

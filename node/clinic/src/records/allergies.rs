@@ -8,15 +8,13 @@
 use super::Records;
 use crate::outbox::PendingItemChartGaps;
 use crate::outbox::gaps::ResponseGap;
-use crate::pipeline::profiles::Profiles;
-use crate::pipeline::read::{collect_pages, readable_registrations};
-use crate::pipeline::{DecryptedRecord, Error};
+use crate::pipeline::lists::records_of;
+use crate::pipeline::read::readable_registrations;
+use crate::pipeline::{DecryptedRecord, Result};
 use plantao_client::clinical::AllergyStatus;
-use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::clinic::wrong_merge::is_separated_since;
-use plantao_node_rules::rows::{PAGE_ROWS_MAX, RecordCursor, RecordRow};
 use plantao_node_rules::{Actor, ClusterTime, PatientId, RecordId, Role, rows};
 use plantao_proto::fhir::ALLERGY;
 
@@ -45,7 +43,7 @@ impl Records<'_> {
         &self,
         patient: PatientId,
         duplicates: &[DuplicateAllergy],
-    ) -> Result<Option<AllergyDenial>, Error> {
+    ) -> Result<Option<AllergyDenial>> {
         let allergies = self.allergy_records(patient)?;
         let now = self.time_of_day()?.millis();
         let mut standing = Vec::new();
@@ -72,10 +70,7 @@ impl Records<'_> {
                     && rows::person(self.view(), first.author)?.is_some();
                 standing.push(AllergyDenial {
                     record: open.id,
-                    author_name: Profiles::new(self)
-                        .author_names([open.author].into_iter())?
-                        .remove(&open.author)
-                        .unwrap_or_default(),
+                    author_name: self.profiles().author_name(open.author)?,
                     authored_at,
                     is_imported: is_approved
                         || rows::import_mark(self.view(), ImportSubject::Record(open.id))?.is_some(),
@@ -94,7 +89,7 @@ impl Records<'_> {
         reader: Option<&Actor>,
         gaps: &[ResponseGap],
         undecided: &PendingItemChartGaps,
-    ) -> Result<Vec<DuplicateAllergy>, Error> {
+    ) -> Result<Vec<DuplicateAllergy>> {
         let alike = gaps.iter().flat_map(|gap| if let ResponseGap::Duplicates(ids) = gap { &ids[..] } else { &[] });
         let others = undecided.same_cpf.iter().chain(alike.filter(|id| !undecided.same_cpf.contains(id)));
         let mut allergies = Vec::new();
@@ -107,26 +102,23 @@ impl Records<'_> {
                 }
                 self.audit_read(reader, Object::Many, Some(other), Some(0)).await?;
             }
-            let is_present = self
-                .allergy_records(other)?
-                .iter()
-                .any(|(open, says)| *says == AllergyStatus::Present && !open.is_withdrawn);
+            let records = self.allergy_records(other)?;
+            let is_present = records.iter().any(|(open, says)| *says == AllergyStatus::Present && !open.is_withdrawn);
             allergies.push((other, Some(is_present || self.has_allergy(other)?)));
         }
         Ok(allergies)
     }
 
-    fn has_allergy(&self, patient: PatientId) -> Result<bool, Error> {
+    fn has_allergy(&self, patient: PatientId) -> Result<bool> {
         Ok(self.held_items_of(patient)?.iter().any(|(_, row)| row.record.as_ref().is_some_and(|it| it.kind == ALLERGY)))
     }
 
     /// Returns the patient's allergy records, including withdrawn ones, without their documents.
-    fn allergy_records(&self, patient: PatientId) -> Result<Vec<(DecryptedRecord, AllergyStatus)>, Error> {
+    fn allergy_records(&self, patient: PatientId) -> Result<Vec<(DecryptedRecord, AllergyStatus)>> {
         let view = self.view();
         let mut allergies = Vec::new();
         for registration in readable_registrations(view, patient)? {
-            let page = |after| rows::records_of_patient(view, registration, None, Ascending, after, PAGE_ROWS_MAX);
-            for (id, row) in collect_pages(page, record_cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
+            for (id, row) in records_of(view, registration)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
                 let mut open = self.decrypt_current(id, row)?;
                 let mut says = AllergyStatus::classify(&std::mem::take(&mut open.document));
                 // If a program has overwritten an allergy with a denial, the record counts as an ended allergy.
@@ -142,8 +134,4 @@ impl Records<'_> {
         }
         Ok(allergies)
     }
-}
-
-pub(super) fn record_cursor((id, row): &(RecordId, RecordRow)) -> RecordCursor {
-    RecordCursor { authored_at: row.authored_at, record: *id }
 }

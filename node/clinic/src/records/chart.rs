@@ -7,11 +7,10 @@
 use super::Records;
 use crate::outbox::gaps::ResponseGap;
 use crate::outbox::{OutboxRequests, PendingItemChartGaps};
-use crate::pipeline::profiles::Profiles;
-use crate::pipeline::provisional::majority::MajorityStatus;
+use crate::pipeline::lists::record_cursor;
 use crate::pipeline::read::readable_registrations;
-use crate::pipeline::{DecryptedRecord, Error};
-use crate::records::allergies::{AllergyDenial, DuplicateAllergy, record_cursor};
+use crate::pipeline::{DecryptedRecord, Result};
+use crate::records::allergies::{AllergyDenial, DuplicateAllergy};
 use crate::records::held::DecryptedHeldItem;
 use futures_util::future::try_join_all;
 use plantao_client::clinical::AllergyStatus;
@@ -62,9 +61,9 @@ impl Records<'_> {
         patient: PatientId,
         after: Option<RecordCursor>,
         pinned_kinds: &[String],
-    ) -> Result<Chart, Error> {
+    ) -> Result<Chart> {
         let mut page = self.list_records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
-        let is_overdue = MajorityStatus::new(self).expired_limit_restricts(actor);
+        let is_overdue = self.majority().expired_limit_restricts(actor);
         page.retain(|_| !is_overdue);
         let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(record_cursor);
         let mut pinned_rows = self.records_of_kinds(patient, pinned_kinds).await?;
@@ -104,10 +103,8 @@ impl Records<'_> {
             .into_iter()
             .map(|((id, version), patient)| self.audit_read(actor, Object::Record(id), Some(patient), Some(version)));
         // The search for duplicates runs while the audit entries are being synced.
-        let (_, gaps) = tokio::try_join!(
-            try_join_all(notes.collect::<Vec<_>>()),
-            self.chart_gaps_from(patient, &all_held, &undecided)
-        )?;
+        let auditing = try_join_all(notes.collect::<Vec<_>>());
+        let (_, gaps) = tokio::try_join!(auditing, self.chart_gaps_from(patient, &all_held, &undecided))?;
         let duplicates = self.allergies_of_duplicates(Some(actor), &gaps, &undecided).await?;
         let has_denial = pinned
             .iter()
@@ -115,26 +112,12 @@ impl Records<'_> {
         let denial = if has_denial { self.allergy_denial(patient, &duplicates)? } else { None };
         let has_more_pinned = pinned.len() < count || (is_overdue && pinned_kinds != [ALLERGY]);
         let (records, pinned) = (self.add_author_names(page)?, self.add_author_names(pinned)?);
-        Ok(Chart {
-            records,
-            next,
-            pinned,
-            has_more_pinned,
-            undecided,
-            gaps,
-            denial,
-            duplicates,
-            held,
-            held_count: all_held.len(),
-        })
+        let held_count = all_held.len();
+        Ok(Chart { records, next, pinned, has_more_pinned, undecided, gaps, denial, duplicates, held, held_count })
     }
 
     /// Finds the person's records of the given kinds. It reads the row of every record, but no content.
-    async fn records_of_kinds(
-        &self,
-        patient: PatientId,
-        kinds: &[String],
-    ) -> Result<Vec<(RecordId, RecordRow)>, Error> {
+    async fn records_of_kinds(&self, patient: PatientId, kinds: &[String]) -> Result<Vec<(RecordId, RecordRow)>> {
         let view = self.view();
         let mut records = Vec::new();
         if kinds.is_empty() {
@@ -158,17 +141,18 @@ impl Records<'_> {
         Ok(records)
     }
 
-    pub(super) fn decrypt_current(&self, id: RecordId, row: RecordRow) -> Result<DecryptedRecord, Error> {
+    pub(super) fn decrypt_current(&self, id: RecordId, row: RecordRow) -> Result<DecryptedRecord> {
         let version = row.version;
         self.decrypt_record(id, row, version)
     }
 
-    pub(crate) fn add_author_names(&self, records: Vec<DecryptedRecord>) -> Result<Vec<ChartRecord>, Error> {
+    pub(crate) fn add_author_names(&self, records: Vec<DecryptedRecord>) -> Result<Vec<ChartRecord>> {
         let mut first_authors = Vec::new();
         for open in &records {
             first_authors.push(if open.version == 1 { open.author } else { self.record_version_row(open.id, 1)?.by });
         }
-        let names = Profiles::new(self)
+        let names = self
+            .profiles()
             .author_names(records.iter().map(|open| open.author).chain(first_authors.iter().copied()))?;
         let name = |id| names.get(&id).cloned().unwrap_or_default();
         let named = records.into_iter().zip(first_authors).map(|(open, first)| ChartRecord {

@@ -5,7 +5,7 @@ use super::Records;
 use crate::outbox::gaps::ResponseGap;
 use crate::outbox::{OutboxRequests, PendingItemChartGaps};
 use crate::patients::PatientRegistry;
-use crate::pipeline::Error;
+use crate::pipeline::Result;
 use plantao_node_rules::PatientId;
 use plantao_node_rules::clinic::wrong_merge::wrong_merge_since;
 use plantao_node_rules::rows::{HeldItemKey, HeldItemRow, HeldReason};
@@ -19,13 +19,9 @@ impl Records<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) async fn gaps_of_chart(&self, patient: PatientId) -> Result<Vec<ResponseGap>, Error> {
-        self.chart_gaps_from(
-            patient,
-            &self.held_items_of(patient)?,
-            &OutboxRequests::new(self).pending_warnings(patient)?,
-        )
-        .await
+    pub(crate) async fn gaps_of_chart(&self, patient: PatientId) -> Result<Vec<ResponseGap>> {
+        let held = self.held_items_of(patient)?;
+        self.chart_gaps_from(patient, &held, &OutboxRequests::new(self).pending_warnings(patient)?).await
     }
 
     pub(super) async fn chart_gaps_from(
@@ -33,7 +29,7 @@ impl Records<'_> {
         patient: PatientId,
         held: &[(HeldItemKey, HeldItemRow)],
         undecided: &PendingItemChartGaps,
-    ) -> Result<Vec<ResponseGap>, Error> {
+    ) -> Result<Vec<ResponseGap>> {
         let awaits_clinician = |(_, row): &(HeldItemKey, HeldItemRow)| row.reason == HeldReason::Clinician;
         let own = [
             (held.iter().any(|item| !awaits_clinician(item)), ResponseGap::HeldImport),
@@ -44,9 +40,8 @@ impl Records<'_> {
         let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
         gaps.extend(own.into_iter().filter_map(|(is_so, gap)| is_so.then_some(gap)));
         gaps.extend(wrong_merge_since(self.view(), patient)?.map(|since| ResponseGap::Separated { since }));
-        match tokio::time::timeout(INDEX_WAIT_MAX, Box::pin(PatientRegistry::new(self).duplicate_pairs_of(patient)))
-            .await
-        {
+        let registry = PatientRegistry::new(self);
+        match tokio::time::timeout(INDEX_WAIT_MAX, Box::pin(registry.duplicate_pairs_of(patient))).await {
             Ok(Ok(pairs)) => {
                 let others = Vec::from_iter(pairs.iter().filter(|pair| !pair.is_told_apart).map(|pair| pair.ids[1]));
                 gaps.extend((!others.is_empty()).then_some(ResponseGap::Duplicates(others)));

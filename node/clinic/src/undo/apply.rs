@@ -14,12 +14,13 @@ use super::plan::{PlanItem, UndoPlan, UndoSubject};
 use super::scope::UndoScope;
 use crate::calls::Calls;
 use crate::drafts::Drafts;
-use crate::pipeline::write::{content_tag, new_envelope};
-use crate::pipeline::{Caller, Consistency, Draft, Error, RequestHeader, Requests, WriteResult};
+use crate::pipeline::write::{new_envelope, rejection_as_outcome};
+use crate::pipeline::{
+    Caller, Consistency, Draft, Error, RequestHeader, Requests, Result, WriteResult, add_ms, is_allowed,
+};
 use plantao_node_rules::clinic::agenda::{BookingToRestore, ReturnAppointments};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::command::Envelope;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{
     Actor, ClusterTime, Command, Outcome, PatientId, RecordId, RequestId, RestoreId, UnitId, rows,
@@ -63,7 +64,7 @@ impl Undo<'_> {
         caller: &Caller,
         restore: &UndoRequest,
         progress: &mpsc::Sender<RestoredObjects>,
-    ) -> Result<UndoPlan, Error> {
+    ) -> Result<UndoPlan> {
         let mut fewest = usize::MAX;
         let mut plans_without_progress = 0;
         let mut seen_digest = restore.seen;
@@ -103,7 +104,7 @@ impl Undo<'_> {
         reason: &str,
         at: ClusterTime,
         items: Vec<BookingToRestore>,
-    ) -> Result<Command, Error> {
+    ) -> Result<Command> {
         let key = self.existing_key(KeyOwner::Unit(unit)).await?;
         let reason = self.encrypt(&key, restore_reason_binding(&restore, unit), reason.as_bytes());
         Ok(Command::ReturnAppointments(ReturnAppointments { restore, unit, reason, at, items }))
@@ -117,16 +118,12 @@ impl Undo<'_> {
         seen_version: u32,
         to: u32,
         reason: String,
-    ) -> Result<Draft, Error> {
+    ) -> Result<Draft> {
         let was_withdrawn = self.was_withdrawn(id, to)?;
         Ok(if was_withdrawn == self.was_withdrawn(id, seen_version)? {
-            Draft::AmendRecord {
-                id,
-                seen_version,
-                reason,
-                document: self.decrypt_record_version(patient, id, to)?,
-                authored_at: plantao_node_rules::rows::former_date(self.view(), id, to)?,
-            }
+            let document = self.decrypt_record_version(patient, id, to)?;
+            let authored_at = rows::former_date(self.view(), id, to)?;
+            Draft::AmendRecord { id, seen_version, reason, document, authored_at }
         } else {
             Draft::WithdrawRecord { id, seen_version, reason, undo: !was_withdrawn, document_of: to }
         })
@@ -139,7 +136,7 @@ impl Undo<'_> {
         seen_version: u32,
         to: u32,
         reason: String,
-    ) -> Result<Draft, Error> {
+    ) -> Result<Draft> {
         let mut content = self.decrypt_patient_version(id, to)?;
         // An empty name removes a social name that was added since.
         content.social_name.get_or_insert_default();
@@ -158,7 +155,7 @@ struct UndoWriter<'a> {
 
 impl UndoWriter<'_> {
     /// Restores the plan's bookings, entry by entry in the plan's order. Each entry is atomic.
-    async fn restore_bookings(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<(), Error> {
+    async fn restore_bookings(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<()> {
         for entry in &plan.entries {
             let items: Vec<&PlanItem> = entry.iter().filter_map(|at| plan.items.get(*at)).collect();
             if is_confirmed(&self.propose_bookings(&items).await?) {
@@ -171,27 +168,21 @@ impl UndoWriter<'_> {
         Ok(())
     }
 
-    async fn propose_bookings(&self, items: &[&PlanItem]) -> Result<WriteResult, Error> {
+    async fn propose_bookings(&self, items: &[&PlanItem]) -> Result<WriteResult> {
         let requests = self.requests;
         // The plan has only items in whose units the caller may restore.
-        let may = |unit: &_| {
-            check_access(&self.actor, Module::Agenda, Action::Restore, Some(*unit)) == AccessDecision::Allowed
-        };
+        let may = |unit: &_| is_allowed(&self.actor, Module::Agenda, Action::Restore, Some(*unit));
         let unit = items.iter().map(|item| item.unit).find(may).ok_or(Error::Denied)?;
         let UndoRequest { id, reason, at, .. } = self.restore;
         let booking_to_restore = items.iter().filter_map(|item| booking_to_restore(item)).collect();
         let command = Undo::new(requests).restore_bookings_command(*id, unit, reason, *at, booking_to_restore).await?;
         let (header, request_bytes) = self.derive_request_for_items(items);
-        let tag = requests
-            .with_keys(|| content_tag(requests.keyring(), &self.actor, "ReturnAppointments", &request_bytes))?;
-        match requests.propose(new_envelope(requests.node(), header, tag, self.actor, command)).await {
-            Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
-            other => other,
-        }
+        let tag = requests.content_tag(&self.actor, "ReturnAppointments", &request_bytes)?;
+        rejection_as_outcome(requests.propose(new_envelope(requests.node(), header, tag, self.actor, command)).await)
     }
 
     /// Restores patients and records, each as a new version with the old content.
-    async fn restore_documents(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<(), Error> {
+    async fn restore_documents(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<()> {
         let is_document = |item: &&PlanItem| item.needs_write() && item.module() != Module::Agenda;
         let items: Vec<&PlanItem> = plan.items.iter().filter(is_document).collect();
         for some in items.chunks(WRITES_AHEAD) {
@@ -214,7 +205,7 @@ impl UndoWriter<'_> {
         Ok(())
     }
 
-    fn restoring_draft(&self, item: &PlanItem) -> Result<Draft, Error> {
+    fn restoring_draft(&self, item: &PlanItem) -> Result<Draft> {
         let to = item.to.unwrap_or(item.seen);
         let reason = self.restore.reason.clone();
         match item.subject {
@@ -234,12 +225,9 @@ impl UndoWriter<'_> {
             request_bytes.extend_from_slice(&item.seen.to_be_bytes());
         }
         let mut id = [0; 16];
-        blake3::Hasher::new_derive_key("plantao 2026-12 request of a restore")
-            .update(&request_bytes)
-            .finalize_xof()
-            .fill(&mut id);
-        let limit = self.requests.consensus().cluster_time().millis().saturating_add(Envelope::LIFETIME_MS / 2);
-        let not_after = ClusterTime::saturating_from_millis(limit);
+        let mut hasher = blake3::Hasher::new_derive_key("plantao 2026-12 request of a restore");
+        hasher.update(&request_bytes).finalize_xof().fill(&mut id);
+        let not_after = add_ms(self.requests.consensus().cluster_time(), Envelope::LIFETIME_MS / 2);
         (RequestHeader { request_id: RequestId::from_bytes(id), not_after }, request_bytes)
     }
 }

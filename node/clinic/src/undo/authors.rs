@@ -7,8 +7,8 @@
 //! ```
 
 use super::{Undo, changed_objects};
-use crate::pipeline::profiles::{PROFILE_PART, Profile, Profiles, certificates_by_actor};
-use crate::pipeline::{Error, role_of};
+use crate::pipeline::profiles::{PROFILE_PART, Profile, certificates_by_actor};
+use crate::pipeline::{Result, role_of};
 use crate::scan::scan_rows;
 use plantao_client::Id;
 use plantao_net::identity::{Identity, IdentityScope};
@@ -21,7 +21,7 @@ const ASSERTED_MAX: usize = 20_000;
 
 impl Undo<'_> {
     /// Returns every actor that `name` may refer to, each with the units in which they work. Blocks.
-    pub(super) fn find_authors(&self, cluster: &str, name: &str) -> Result<BTreeMap<ActorId, Vec<UnitId>>, Error> {
+    pub(super) fn find_authors(&self, cluster: &str, name: &str) -> Result<BTreeMap<ActorId, Vec<UnitId>>> {
         let view = &**self.state();
         let name = name.trim().to_lowercase();
         let certificates = certificates_by_actor(view)?;
@@ -35,7 +35,7 @@ impl Undo<'_> {
             identity = format!("spiffe://{cluster}/unit/{name}").parse().ok();
             // A login may have characters that the name of a certificate may not.
             if let Ok(place) = format!("spiffe://{cluster}/unit/{place}/x").parse::<Identity>() {
-                let person = rows::person(view, Profiles::new(self).derive_person_id("login", login)?)?;
+                let person = rows::person(view, self.profiles().derive_person_id("login", login)?)?;
                 ids.extend(person.filter(|person| self.has_role_and_unit_of(person, &place)).map(|person| person.id));
             }
         } else {
@@ -68,18 +68,14 @@ impl Undo<'_> {
     }
 
     /// Returns the web app user with this login, and the people whom programs name by it.
-    fn people_with_login(&self, login: &str) -> Result<Vec<ActorId>, Error> {
+    fn people_with_login(&self, login: &str) -> Result<Vec<ActorId>> {
         let view = &**self.state();
-        let mut ids = Vec::from_iter(
-            rows::person(view, Profiles::new(self).derive_person_id("login", login)?)?.map(|person| person.id),
-        );
+        let user = rows::person(view, self.profiles().derive_person_id("login", login)?)?;
+        let mut ids = Vec::from_iter(user.map(|person| person.id));
         for row in scan_rows::<Sealed>(view, prefix::ASSERTED_NAME).take(ASSERTED_MAX) {
             let (id, sealed) = row.map(|(id, sealed)| (ActorId::from_bytes(id), sealed))?;
-            if Profiles::new(self).decrypt_with_people_key::<Profile>(id, PROFILE_PART, &sealed)?.login.to_lowercase()
-                == login
-            {
-                ids.push(id);
-            }
+            let profile: Profile = self.profiles().decrypt_with_people_key(id, PROFILE_PART, &sealed)?;
+            ids.extend((profile.login.to_lowercase() == login).then_some(id));
         }
         Ok(ids)
     }

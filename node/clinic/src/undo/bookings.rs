@@ -10,6 +10,7 @@ use super::scope::UndoScope;
 use plantao_node_rules::clinic::agenda::{
     BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, booking_restore_conflicts, is_slot_retired,
 };
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::AppointmentRow;
 use plantao_node_rules::{AppointmentId, ClusterTime, View, ViewFault, rows};
 
@@ -19,7 +20,7 @@ pub(super) fn plan_booking(
     scope: &UndoScope,
     since: ClusterTime,
     id: AppointmentId,
-) -> Result<ItemWithUnits, ViewFault> {
+) -> ViewResult<ItemWithUnits> {
     let Some(row) = rows::appointment(view, id)? else { return Ok(None) };
     if row.changed_at <= since || !scope.covers_patient(row.patient) {
         return Ok(None);
@@ -92,7 +93,7 @@ fn is_changed_by_others(row: &AppointmentRow, scope: &UndoScope) -> bool {
 }
 
 /// Groups the plan's bookings into log entries, and marks as left the bookings whose old slot is not available.
-pub(super) fn group_into_log_entries(view: &dyn View, plan: &mut UndoPlan) -> Result<(), ViewFault> {
+pub(super) fn group_into_log_entries(view: &dyn View, plan: &mut UndoPlan) -> ViewResult {
     let (mut moves, mut places) = (Vec::new(), Vec::new());
     for (at, item) in plan.items.iter().enumerate().filter(|(_, item)| item.needs_write()) {
         let UndoSubject::Appointment { id, then, .. } = item.subject else { continue };

@@ -8,11 +8,13 @@
 //! ```
 
 use super::scope::UndoScope;
-use crate::pipeline::Error;
+use crate::pipeline::lists::{ALL_TIMES, agenda_cursor, record_cursor};
+use crate::pipeline::{Error, Result};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
-use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, PAGE_ROWS_MAX, RecordCursor};
-use plantao_node_rules::{Actor, ActorId, ClusterTime, Interval, PatientId, View, ViewFault, rows};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::rows::{AgendaFilter, AgendaOwner, PAGE_ROWS_MAX};
+use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, View, rows};
 use plantao_text::Phrase;
 use std::collections::BTreeSet;
 
@@ -22,11 +24,7 @@ pub(super) const OBJECTS_MAX: usize = 100_000;
 const ENTRIES_MAX: usize = 2_000_000;
 
 /// Returns a superset of the objects that changed after `since`.
-pub(super) fn changed_objects(
-    view: &dyn View,
-    scope: &UndoScope,
-    since: ClusterTime,
-) -> Result<BTreeSet<Object>, Error> {
+pub(super) fn changed_objects(view: &dyn View, scope: &UndoScope, since: ClusterTime) -> Result<BTreeSet<Object>> {
     let mut objects = BTreeSet::new();
     if let Some(id) = scope.appointment {
         objects.insert(Object::Appointment(id));
@@ -64,7 +62,7 @@ pub(super) fn changed_objects(
 }
 
 /// Returns the role and unit with which `id` last acted, within the audit entries that a plan may read.
-pub(super) fn last_actor_of(view: &dyn View, id: ActorId) -> Result<Option<Actor>, ViewFault> {
+pub(super) fn last_actor_of(view: &dyn View, id: ActorId) -> ViewResult<Option<Actor>> {
     let mut before = None;
     for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {
         let page = rows::newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
@@ -77,11 +75,8 @@ pub(super) fn last_actor_of(view: &dyn View, id: ActorId) -> Result<Option<Actor
     Ok(None)
 }
 
-fn check_object_limit(objects: &BTreeSet<Object>) -> Result<(), Error> {
-    if objects.len() <= OBJECTS_MAX {
-        return Ok(());
-    }
-    Err(too_many_changes_error())
+fn check_object_limit(objects: &BTreeSet<Object>) -> Result<()> {
+    if objects.len() <= OBJECTS_MAX { Ok(()) } else { Err(too_many_changes_error()) }
 }
 
 fn too_many_changes_error() -> Error {
@@ -112,31 +107,23 @@ fn add_objects_of_patient(
     scope: &UndoScope,
     patient: PatientId,
     objects: &mut BTreeSet<Object>,
-) -> Result<(), ViewFault> {
+) -> ViewResult {
     objects.insert(Object::Patient(patient));
     let mut after = None;
     while scope.covers_module(Module::Records) && objects.len() <= OBJECTS_MAX {
         let page = rows::records_of_patient(view, patient, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
         objects.extend(page.iter().map(|(id, _)| Object::Record(*id)));
-        match page.last() {
-            Some((id, row)) if page.len() == PAGE_ROWS_MAX => {
-                after = Some(RecordCursor { authored_at: row.authored_at, record: *id });
-            }
-            _ => break,
-        }
+        let Some(last) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
+        after = Some(record_cursor(last));
     }
     let of = AgendaOwner::Patient(patient);
-    let always = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
+
     let mut after = None;
     while scope.covers_module(Module::Agenda) && objects.len() <= OBJECTS_MAX {
-        let page = rows::agenda_bookings(view, of, always, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
+        let page = rows::agenda_bookings(view, of, ALL_TIMES, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
         objects.extend(page.iter().map(|(id, _)| Object::Appointment(*id)));
-        match page.last() {
-            Some((id, row)) if page.len() == PAGE_ROWS_MAX => {
-                after = Some(AgendaCursor { start: row.slot.interval.start, appointment: *id });
-            }
-            _ => break,
-        }
+        let Some(last) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
+        after = Some(agenda_cursor(last));
     }
     Ok(())
 }

@@ -8,12 +8,12 @@ use super::plan::{
 use super::scope::UndoScope;
 use super::{Undo, bookings, changed_objects};
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::pipeline::Error;
+use crate::pipeline::{DemographicsContent, Error, Result, is_allowed};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::engine::access;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::limits::NO_TOKEN;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::{Actor, ClusterTime, PatientId, RecordId, Role, UnitId, View, ViewFault, rows};
 use plantao_node_store::crypto::FrameKind;
 
@@ -33,7 +33,7 @@ impl Undo<'_> {
         scope: &UndoScope,
         since: ClusterTime,
         until: Option<ClusterTime>,
-    ) -> Result<UndoPlan, Error> {
+    ) -> Result<UndoPlan> {
         let view = &**self.state();
         let mut plan = UndoPlan::default();
         for object in changed_objects::changed_objects(view, scope, since)? {
@@ -49,14 +49,10 @@ impl Undo<'_> {
                 item.step = UndoStep::Leave(if is_new { UndoObstacle::MadeSince } else { UndoObstacle::ChangedLater });
             }
             let module = item.module();
-            let may = |unit: &UnitId| {
-                check_access(actor, module, required_action(module), Some(*unit)) == AccessDecision::Allowed
-            };
+            let may = |unit: &UnitId| is_allowed(actor, module, required_action(module), Some(*unit));
             let mut deny = |module| {
-                plan.denied
-                    .entry(module)
-                    .or_insert_with(|| DeniedObjects { count: 0, roles: roles_that_may_restore(module) })
-                    .count += 1;
+                let none_yet = || DeniedObjects { count: 0, roles: roles_that_may_restore(module) };
+                plan.denied.entry(module).or_insert_with(none_yet).count += 1;
             };
             if !units.iter().all(may) {
                 if item.step != UndoStep::Leave(UndoObstacle::MadeSince) {
@@ -75,7 +71,7 @@ impl Undo<'_> {
         Ok(plan)
     }
 
-    fn plan_record(&self, scope: &UndoScope, since: ClusterTime, id: RecordId) -> Result<ItemWithUnits, Error> {
+    fn plan_record(&self, scope: &UndoScope, since: ClusterTime, id: RecordId) -> Result<ItemWithUnits> {
         let view = &**self.state();
         let Some(row) = rows::record(view, id)? else { return Ok(None) };
         if !scope.covers_unit(row.unit) || !scope.covers_patient(row.patient) || is_erased_or_hidden(view, row.patient)?
@@ -98,7 +94,7 @@ impl Undo<'_> {
         Ok(plan_item(subject, row.patient, row.unit, row.version, to, step, last))
     }
 
-    fn plan_patient(&self, scope: &UndoScope, since: ClusterTime, id: PatientId) -> Result<ItemWithUnits, Error> {
+    fn plan_patient(&self, scope: &UndoScope, since: ClusterTime, id: PatientId) -> Result<ItemWithUnits> {
         let view = &**self.state();
         let Some(row) = rows::patient(view, id)? else { return Ok(None) };
         if !scope.covers_unit(row.unit) || is_erased_or_hidden(view, id)? {
@@ -121,26 +117,17 @@ impl Undo<'_> {
     }
 
     /// Decrypts a version of a record. The caller of a restore learns nothing of its content, so this is not an audited read.
-    pub(super) fn decrypt_record_version(
-        &self,
-        patient: PatientId,
-        id: RecordId,
-        version: u32,
-    ) -> Result<Vec<u8>, Error> {
+    pub(super) fn decrypt_record_version(&self, patient: PatientId, id: RecordId, version: u32) -> Result<Vec<u8>> {
         let row = rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
         self.decrypt_for_patient(patient, id.as_bytes(), version, FrameKind::Record, &row.content)
     }
 
-    pub(super) fn was_withdrawn(&self, id: RecordId, version: u32) -> Result<bool, Error> {
+    pub(super) fn was_withdrawn(&self, id: RecordId, version: u32) -> Result<bool> {
         Ok(rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?.withdrawn_in.is_some())
     }
 
     /// As [`Self::decrypt_record_version`], for a version of a patient's demographics.
-    pub(super) fn decrypt_patient_version(
-        &self,
-        id: PatientId,
-        version: u32,
-    ) -> Result<crate::pipeline::DemographicsContent, Error> {
+    pub(super) fn decrypt_patient_version(&self, id: PatientId, version: u32) -> Result<DemographicsContent> {
         let row = rows::patient_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
         self.decrypt_demographics(id, version, &row.content)
     }
@@ -174,7 +161,7 @@ fn choose_undo_step<E>(
 }
 
 /// Whether another patient now has the CPF that this version had.
-fn is_cpf_taken(view: &dyn View, id: PatientId, version: u32) -> Result<bool, ViewFault> {
+fn is_cpf_taken(view: &dyn View, id: PatientId, version: u32) -> ViewResult<bool> {
     let old = rows::patient_version(view, id, version)?;
     let Some(cpf) = old.and_then(|old| old.tokens.first().copied()).filter(|token| *token != NO_TOKEN) else {
         return Ok(false);

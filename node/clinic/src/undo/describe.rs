@@ -1,7 +1,7 @@
 //! Gives a caller the facts needed for a plan: the authors whom a name means, and the units whose time zones apply.
 
 use super::{Undo, UndoScope};
-use crate::pipeline::Error;
+use crate::pipeline::{Error, Result};
 use crate::scan::scan_rows;
 use plantao_node_rules::rows::{UnitRow, prefix};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, rows};
@@ -30,13 +30,12 @@ impl Undo<'_> {
         scope: UndoScope,
         cluster: String,
         changed_by: String,
-    ) -> Result<ScopeDescription, Error> {
+    ) -> Result<ScopeDescription> {
         self.check_restore(actor, &scope, ClusterTime::MIN).await?;
-        let requests = self.requests.clone();
+
         let own = actor.unit;
-        let described = plantao_node_base::work::blocking(move || {
-            Undo::new(&requests).describe_scope(own, &scope, &cluster, &changed_by)
-        });
+        let described =
+            self.blocking(move |requests| Undo::new(requests).describe_scope(own, &scope, &cluster, &changed_by));
         described.await.map_err(|_| Error::Damaged)?
     }
 
@@ -46,7 +45,7 @@ impl Undo<'_> {
         scope: &UndoScope,
         cluster: &str,
         name: &str,
-    ) -> Result<ScopeDescription, Error> {
+    ) -> Result<ScopeDescription> {
         let view = &**self.state();
         let authors = if name.is_empty() { Default::default() } else { self.find_authors(cluster, name)? };
         let named = match *scope {

@@ -1,12 +1,11 @@
 //! The versions of one booking, with the reasons for its changes.
 
 use super::Undo;
-use crate::pipeline::Error;
 use crate::pipeline::frames::FrameBinding;
 use crate::pipeline::read::sees_agenda_texts;
+use crate::pipeline::{Error, Result, is_allowed};
 use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{AppointmentVersionRow, KeyOwner};
 use plantao_node_rules::{Actor, AppointmentId, PatientId, RestoreId, UnitId, rows};
@@ -46,7 +45,7 @@ impl Undo<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn appointment_history(&self, actor: &Actor, id: AppointmentId) -> Result<BookingHistory, Error> {
+    pub(crate) async fn appointment_history(&self, actor: &Actor, id: AppointmentId) -> Result<BookingHistory> {
         let view = self.view();
         let row = rows::appointment(view, id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);
@@ -59,7 +58,7 @@ impl Undo<'_> {
             let Some(kept) = rows::appointment_version(view, id, version)? else { break };
             oldest = version;
             // At this version, the booking belonged to another unit.
-            if check_access(actor, Module::Agenda, Action::Read, Some(kept.slot.unit)) == AccessDecision::Denied {
+            if !is_allowed(actor, Module::Agenda, Action::Read, Some(kept.slot.unit)) {
                 continue;
             }
             let (mut reason, mut texts) = Default::default();
@@ -84,7 +83,7 @@ impl Undo<'_> {
         id: AppointmentId,
         version: u32,
         row: &AppointmentVersionRow,
-    ) -> Result<String, Error> {
+    ) -> Result<String> {
         let text = match (row.restore, &row.reason) {
             (Some(restore), _) => self.reason_of_restore(restore)?,
             (None, Some(reason)) if row.reason_version == version => {
@@ -96,7 +95,7 @@ impl Undo<'_> {
         String::from_utf8(text).map_err(|_| Error::Damaged)
     }
 
-    fn reason_of_restore(&self, id: RestoreId) -> Result<Vec<u8>, Error> {
+    fn reason_of_restore(&self, id: RestoreId) -> Result<Vec<u8>> {
         let restore = rows::booking_restore(&**self.state(), id)?.ok_or(Error::Damaged)?;
         let key = self.data_key_of(KeyOwner::Unit(restore.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(self.decrypt(&key, restore_reason_binding(&id, restore.unit), &restore.reason)?.to_vec())

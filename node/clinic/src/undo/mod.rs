@@ -27,10 +27,9 @@ pub use history::{BookingHistory, BookingVersion};
 pub use plan::{BookingState, DeniedObjects, PlanItem, UndoObstacle, UndoPlan, UndoStep, UndoSubject};
 pub use scope::UndoScope;
 
-use super::pipeline::Error;
 use crate::patients::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle;
+use crate::pipeline::{Error, Result, handle};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access;
@@ -63,17 +62,16 @@ impl Undo<'_> {
         scope: &UndoScope,
         at: ClusterTime,
         until: Option<ClusterTime>,
-    ) -> Result<UndoPlan, Error> {
+    ) -> Result<UndoPlan> {
         let mut scope = *scope;
         self.check_restore(actor, &scope, at).await?;
         if scope.appointment.is_none() && scope.record.is_none() && scope.patient.is_none() {
             // A caller who names no unit gets their own.
             scope.unit = scope.unit.or(actor.unit);
         }
-        let requests = self.requests.clone();
+
         let actor = *actor;
-        let compared =
-            plantao_node_base::work::blocking(move || Undo::new(&requests).build_plan(&actor, &scope, at, until)).await;
+        let compared = self.blocking(move |requests| Undo::new(requests).build_plan(&actor, &scope, at, until)).await;
         compared.map_err(|_| Error::Damaged)?
     }
 
@@ -81,31 +79,30 @@ impl Undo<'_> {
     ///
     /// # Errors
     /// As [`Self::plan_restore`].
-    pub(crate) async fn check_restore(&self, actor: &Actor, scope: &UndoScope, at: ClusterTime) -> Result<(), Error> {
+    pub(crate) async fn check_restore(&self, actor: &Actor, scope: &UndoScope, at: ClusterTime) -> Result<()> {
         let rights =
             [(Module::Agenda, Action::Restore), (Module::Patients, Action::Amend), (Module::Records, Action::Amend)];
         if rights.iter().all(|(module, action)| access::scope(actor.role, *module, *action) == Reach::Nowhere) {
-            self.audit_read(actor, Object::Many, None, None).await?;
-            return Err(Error::Denied);
+            return self.deny(actor, Object::Many, None).await;
         }
-        if self.keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
+        self.require_root_key()?;
         let now = self.consensus().cluster_time();
         if at > now {
             return Err(Error::TimeInFuture { now });
         }
         let view = &**self.state();
-        let missing = match scope {
-            UndoScope { appointment: Some(id), .. } if rows::appointment(view, *id)?.is_none() => {
-                Some(ObjectKind::Appointment)
+        match *scope {
+            UndoScope { appointment: Some(id), .. } if rows::appointment(view, id)?.is_none() => {
+                Err(Error::NotFound(ObjectKind::Appointment))
             }
-            UndoScope { record: Some(id), .. } if rows::record(view, *id)?.is_none() => Some(ObjectKind::Record),
-            UndoScope { patient: Some(id), .. } if rows::patient(view, *id)?.is_none() => Some(ObjectKind::Patient),
-            _ => None,
-        };
-        missing.map_or(Ok(()), |what| Err(Error::NotFound(what)))?;
-        scope.patient.map_or(Ok(()), |patient| self.check_not_erased(patient))
+            UndoScope { record: Some(id), .. } if rows::record(view, id)?.is_none() => {
+                Err(Error::NotFound(ObjectKind::Record))
+            }
+            UndoScope { patient: Some(id), .. } if rows::patient(view, id)?.is_none() => {
+                Err(Error::NotFound(ObjectKind::Patient))
+            }
+            _ => scope.patient.map_or(Ok(()), |patient| self.check_not_erased(patient)),
+        }
     }
 
     /// Returns the names of a plan's patients, and also the earlier name of each patient whose demographics are restored. Each
@@ -113,7 +110,7 @@ impl Undo<'_> {
     ///
     /// # Errors
     /// As `PatientRegistry::read_patient`.
-    pub(crate) async fn read_patient_names(&self, actor: &Actor, plan: &UndoPlan) -> Result<PatientNames, Error> {
+    pub(crate) async fn read_patient_names(&self, actor: &Actor, plan: &UndoPlan) -> Result<PatientNames> {
         let now = plan.items.iter().map(|item| (item.patient, 0));
         let then = plan.items.iter().filter(|item| item.subject == UndoSubject::Patient);
         let then = then.filter_map(|item| Some((item.patient, item.to?)));

@@ -1,6 +1,6 @@
 //! Converts the messages about restic repositories.
 
-use super::{RepositoryError, ResticCredentialsAndOptions};
+use super::{RepositoryError, ResticAccess};
 use crate::grpc::convert::{ApiResult, invalid};
 use crate::map_variants;
 use crate::pipeline::Error;
@@ -14,14 +14,14 @@ use tonic::{Code, Status};
 /// This limit exceeds every account name, and is short enough for a row's key.
 const USER_BYTES_MAX: usize = 64;
 
-pub(super) fn parse_access(access: Option<v1::RepositoryAccess>) -> ResticCredentialsAndOptions {
+pub(super) fn parse_access(access: Option<v1::RepositoryAccess>) -> ResticAccess {
     let v1::RepositoryAccess { repository, user, password, as_of_ms, reports, installation } =
         access.unwrap_or_default();
     let as_of = (as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(as_of_ms));
     let user = if user.len() <= USER_BYTES_MAX { user } else { String::new() };
     let digest = (!installation.is_empty()).then(|| plantao_node_rules::base::digest::of_bytes(&installation));
     let installation = digest.and_then(|digest| digest.first_chunk().copied()).map(u64::from_be_bytes);
-    ResticCredentialsAndOptions { as_of, repository, user, password, reports, installation }
+    ResticAccess { as_of, repository, user, password, reports, installation }
 }
 
 pub(super) fn parse_snapshot_prefix(snapshot: &[u8]) -> ApiResult<&[u8]> {

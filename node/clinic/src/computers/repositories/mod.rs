@@ -24,6 +24,7 @@ use crate::pipeline;
 use crate::pipeline::Requests;
 use allowance::{LimitedRequest, RateLimits};
 use bytes::Bytes;
+use error::Result;
 use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkHolders, CopyCounts};
 use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX, PartId};
 use plantao_node_rules::security::computers;
@@ -40,7 +41,7 @@ use tokio::time::Instant;
 const INTAKE_BYTES_MAX: usize = 96 << 20;
 
 /// The credentials and options of one restic request.
-pub struct ResticCredentialsAndOptions {
+pub struct ResticAccess {
     pub repository: String,
     pub user: String,
     pub password: String,
@@ -81,13 +82,11 @@ impl Repositories {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn register_server(&self, server: ResticServerRow) -> Result<(), RepositoryError> {
+    pub async fn register_server(&self, server: ResticServerRow) -> Result<()> {
         let known = computers::rows::restic_servers(self.requests().view())?;
         if !known.iter().any(|(node, row)| *node == self.images.node() && *row == server) {
-            self.images
-                .propose_as_node(Command::NoteBackupServer(NoteBackupServer(server)))
-                .await?
-                .confirmed_version()?;
+            let command = Command::NoteBackupServer(NoteBackupServer(server));
+            self.images.propose_as_node(command).await?.confirmed_version()?;
         }
         Ok(())
     }
@@ -98,10 +97,10 @@ impl Repositories {
     /// See [`RepositoryError`].
     pub async fn list_files(
         &self,
-        access: &ResticCredentialsAndOptions,
+        access: &ResticAccess,
         kind: FileKind,
         after: Option<[u8; 32]>,
-    ) -> Result<FileListing, RepositoryError> {
+    ) -> Result<FileListing> {
         self.catch_up_if_possible().await;
         let computer = self.authenticate(access)?;
         let mut first_number = 0;
@@ -122,10 +121,10 @@ impl Repositories {
     /// See [`RepositoryError`].
     pub async fn read_file(
         &self,
-        access: &ResticCredentialsAndOptions,
+        access: &ResticAccess,
         file: FileName,
         (offset, length): (u64, u64),
-    ) -> Result<(u64, Bytes), RepositoryError> {
+    ) -> Result<(u64, Bytes)> {
         // A restore reads each MiB with a call of its own, so only a refusal is worth a round trip to the leader.
         let (computer, row) = match self.find_file(access, file) {
             Ok(found) => found,
@@ -150,11 +149,7 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn delete_file(
-        &self,
-        access: &ResticCredentialsAndOptions,
-        file: FileName,
-    ) -> Result<(), RepositoryError> {
+    pub async fn delete_file(&self, access: &ResticAccess, file: FileName) -> Result<()> {
         let computer = self.authenticate_writer(access).await?;
         let may_prune = computer.may_prune(self.requests().consensus().cluster_time()) && file.kind != FileKind::Config;
         // restic deletes the file after each failed upload. That is not an attack on the backups.
@@ -166,23 +161,17 @@ impl Repositories {
         if !is_allowed && !self.allowances.try_take(computer.id, LimitedRequest::RefusedDeletion, Instant::now()) {
             return Err(Rejection::AppendOnly.into());
         }
-        self.propose_as_computer(
-            &computer,
-            Command::DeleteBackupFile(DeleteBackupFile { computer: computer.name.clone(), file }),
-        )
-        .await
+        let delete = DeleteBackupFile { computer: computer.name.clone(), file };
+        self.propose_as_computer(&computer, Command::DeleteBackupFile(delete)).await
     }
 
     fn requests(&self) -> &Requests {
         self.images.requests()
     }
 
-    fn check_backup_run_rate(&self, computer: &ComputerRow) -> Result<(), RepositoryError> {
-        if self.allowances.try_take(computer.id, LimitedRequest::Run, Instant::now()) {
-            Ok(())
-        } else {
-            Err(pipeline::Error::Busy.into())
-        }
+    fn check_backup_run_rate(&self, computer: &ComputerRow) -> Result<()> {
+        let is_left = self.allowances.try_take(computer.id, LimitedRequest::Run, Instant::now());
+        if is_left { Ok(()) } else { Err(pipeline::Error::Busy.into()) }
     }
 
     /// Without a leader, reads use the rows of this node.
@@ -193,14 +182,14 @@ impl Repositories {
     }
 
     /// Authenticates the computer that requests a change.
-    async fn authenticate_writer(&self, access: &ResticCredentialsAndOptions) -> Result<ComputerRow, RepositoryError> {
+    async fn authenticate_writer(&self, access: &ResticAccess) -> Result<ComputerRow> {
         self.requests().catch_up().await?;
         let computer = self.authenticate(access)?;
         if access.as_of.is_some() { Err(RepositoryError::ReadOnly) } else { Ok(computer) }
     }
 
     /// Authenticates a computer. A caller with a wrong password learns only that the password is wrong.
-    fn authenticate(&self, access: &ResticCredentialsAndOptions) -> Result<ComputerRow, RepositoryError> {
+    fn authenticate(&self, access: &ResticAccess) -> Result<ComputerRow> {
         let view = self.requests().view();
         let row = computers::rows::computer(view, &access.user)?;
         let row = row.filter(|row| is_password_of(row, &access.password)).ok_or(RepositoryError::WrongPassword)?;
@@ -211,23 +200,14 @@ impl Repositories {
         Ok(row)
     }
 
-    fn find_file(
-        &self,
-        access: &ResticCredentialsAndOptions,
-        file: FileName,
-    ) -> Result<(ComputerRow, FileRow), RepositoryError> {
+    fn find_file(&self, access: &ResticAccess, file: FileName) -> Result<(ComputerRow, FileRow)> {
         let computer = self.authenticate(access)?;
         let row = computers::rows::backup_file(self.requests().view(), computer.id, file)?;
         Ok((computer, row.filter(|row| row.is_visible(access.as_of)).ok_or(RepositoryError::NoSuchFile)?))
     }
 
     /// Reads and decrypts one chunk of a file. A small file is stored in its row, and counts as one chunk.
-    async fn read_chunk(
-        &self,
-        computer: &ComputerRow,
-        row: &FileRow,
-        chunk_number: u64,
-    ) -> Result<Bytes, RepositoryError> {
+    async fn read_chunk(&self, computer: &ComputerRow, row: &FileRow, chunk_number: u64) -> Result<Bytes> {
         let requests = self.requests();
         let owner = KeyOwner::Unit(computer.unit);
         let key = requests.key_of_owner(owner).await?;
@@ -251,18 +231,17 @@ impl Repositories {
     }
 
     /// Returns the other nodes, those with a receipt first. After a cluster restore, a node may have chunks without a receipt.
-    fn other_nodes_receipts_first(&self, upload: UploadId) -> Result<Vec<NodeId>, RepositoryError> {
+    fn other_nodes_receipts_first(&self, upload: UploadId) -> Result<Vec<NodeId>> {
         let holders = ChunkHolders::read(self.requests().view())?;
         let with_receipt = CopyCounts::read_for(self.requests().view(), &holders, upload)?.nodes;
-        let mut nodes = self
-            .images
-            .sort_by_preference(holders.by_node.into_keys().filter(|node| *node != self.images.node()).collect());
+        let others = holders.by_node.into_keys().filter(|node| *node != self.images.node());
+        let mut nodes = self.images.sort_by_preference(others.collect());
         nodes.sort_by_key(|node| !(with_receipt.contains(node) && self.images.peers().is_reachable(*node)));
         Ok(nodes)
     }
 
     /// Proposes in the computer's name, and waits until restic's next request would see the change.
-    async fn propose_as_computer(&self, computer: &ComputerRow, command: Command) -> Result<(), RepositoryError> {
+    async fn propose_as_computer(&self, computer: &ComputerRow, command: Command) -> Result<()> {
         let written = self.requests().propose_once(computer.actor(), command).await?;
         self.images.requests().wait_applied(written.index).await?;
         match written.outcome {

@@ -3,7 +3,7 @@
 //! Some installed scripts report only a failure, and name no snapshot. Each of their runs begins by reading the config, so
 //! the failure belongs to the snapshot that has arrived since then, if there is one.
 
-use super::{Repositories, RepositoryError, ResticCredentialsAndOptions};
+use super::{Repositories, RepositoryError, ResticAccess, Result};
 use plantao_node_rules::security::computers::{
     ComputerRow, FileKind, FileName, NoteInstallation, ReportBackupComplete, ReportBackupFailure,
     can_record_installations, snapshots,
@@ -46,17 +46,13 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_installation(&self, access: &ResticCredentialsAndOptions) -> Result<(), RepositoryError> {
+    pub async fn report_installation(&self, access: &ResticAccess) -> Result<()> {
         let computer = self.authenticate_writer(access).await?;
         self.check_backup_run_rate(&computer)?;
         self.record_script_installation(&computer, access).await
     }
 
-    async fn record_script_installation(
-        &self,
-        computer: &ComputerRow,
-        access: &ResticCredentialsAndOptions,
-    ) -> Result<(), RepositoryError> {
+    async fn record_script_installation(&self, computer: &ComputerRow, access: &ResticAccess) -> Result<()> {
         if access.installation.is_none() || !can_record_installations(self.requests().view())? {
             return Ok(());
         }
@@ -65,10 +61,7 @@ impl Repositories {
     }
 
     /// Authenticates the reporting computer. A second installation's report is recorded as a second writer, and refused.
-    async fn authenticate_reporter(
-        &self,
-        access: &ResticCredentialsAndOptions,
-    ) -> Result<ComputerRow, RepositoryError> {
+    async fn authenticate_reporter(&self, access: &ResticAccess) -> Result<ComputerRow> {
         let computer = self.authenticate_writer(access).await?;
         self.check_backup_run_rate(&computer)?;
         if computer.installation.is_none() {
@@ -85,7 +78,7 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_failure(&self, access: &ResticCredentialsAndOptions) -> Result<(), RepositoryError> {
+    pub async fn report_failure(&self, access: &ResticAccess) -> Result<()> {
         let computer = self.authenticate_reporter(access).await?;
         let snapshot = self.runs.current_snapshot(computer.id).filter(|_| !access.reports);
         let report = ReportBackupFailure { computer: computer.name.clone(), snapshot };
@@ -96,11 +89,7 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_complete_snapshot(
-        &self,
-        access: &ResticCredentialsAndOptions,
-        id_prefix: &[u8],
-    ) -> Result<(), RepositoryError> {
+    pub async fn report_complete_snapshot(&self, access: &ResticAccess, id_prefix: &[u8]) -> Result<()> {
         let computer = self.authenticate_reporter(access).await?;
         let all = snapshots(self.requests().view(), &computer, None)?;
         let found = all.iter().find(|one| one.id.starts_with(id_prefix)).ok_or(RepositoryError::NoSuchFile)?;

@@ -1,7 +1,7 @@
 //! Receives a file of a repository. The file's SHA-256 is compared with its name before any chunk is written, so that a refused
 //! file takes no disk space.
 
-use super::{Repositories, RepositoryError, ResticCredentialsAndOptions};
+use super::{Repositories, RepositoryError, ResticAccess, Result};
 use crate::computers::ComputerAccounts;
 use crate::images::chunks::placement;
 use crate::images::{ChunkReceipt, Error, StoreChunkError};
@@ -43,7 +43,7 @@ impl IncomingFile {
     ///
     /// # Errors
     /// The piece has the wrong length.
-    pub fn push_piece(&mut self, piece: Bytes) -> Result<(), RepositoryError> {
+    pub fn push_piece(&mut self, piece: Bytes) -> Result<()> {
         if piece.is_empty() || piece.len() as u64 != self.missing_bytes().min(CHUNK_BYTES.into()) {
             return Err(invalid_field("data", Phrase("request-must-1-mib")));
         }
@@ -67,10 +67,10 @@ impl Repositories {
     /// See [`RepositoryError`].
     pub async fn admit_file(
         &self,
-        access: &ResticCredentialsAndOptions,
+        access: &ResticAccess,
         file: FileName,
         bytes: u64,
-    ) -> Result<(ComputerRow, FileAdmission), RepositoryError> {
+    ) -> Result<(ComputerRow, FileAdmission)> {
         let computer = self.authenticate_writer(access).await?;
         if file.kind.is_small() && !(1..=SMALL_FILE_BYTES_MAX).contains(&bytes) {
             return Err(invalid_field("bytes", Phrase("request-config-key-and-lock-1")));
@@ -91,12 +91,7 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn begin_file(
-        &self,
-        access: &ResticCredentialsAndOptions,
-        file: FileName,
-        bytes: u64,
-    ) -> Result<IncomingFile, RepositoryError> {
+    pub async fn begin_file(&self, access: &ResticAccess, file: FileName, bytes: u64) -> Result<IncomingFile> {
         let (computer, admission) = self.admit_file(access, file, bytes).await?;
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
         let memory = Arc::clone(&self.intake).try_acquire_many_owned(permits).map_err(|_| Error::Busy)?;
@@ -109,13 +104,13 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn store_file(&self, incoming: IncomingFile) -> Result<(), RepositoryError> {
+    pub async fn store_file(&self, incoming: IncomingFile) -> Result<()> {
         // A separate task writes, or a sender that disconnects before the log entry would leave chunks outside the quota.
         let repositories = self.clone();
         work::spawn(async move { repositories.write_file(incoming).await }).await.map_err(|_| Error::Busy)?
     }
 
-    async fn write_file(&self, incoming: IncomingFile) -> Result<(), RepositoryError> {
+    async fn write_file(&self, incoming: IncomingFile) -> Result<()> {
         if incoming.missing_bytes() > 0 {
             return Err(invalid_field("data", Phrase("request-ends-before-file")));
         }
@@ -133,11 +128,8 @@ impl Repositories {
             FileAdmission::Known(_) => NewFileContent::Known,
             FileAdmission::New if file.kind.is_small() => {
                 self.check_backup_run_rate(&computer)?;
-                NewFileContent::Small(ComputerAccounts::new(self.requests()).encrypt_small_file(
-                    &key,
-                    &computer,
-                    &pieces.concat(),
-                ))
+                let accounts = ComputerAccounts::new(self.requests());
+                NewFileContent::Small(accounts.encrypt_small_file(&key, &computer, &pieces.concat()))
             }
             FileAdmission::New => NewFileContent::Chunks(self.write_chunks(&computer, &key, pieces).await?),
         };
@@ -154,7 +146,7 @@ impl Repositories {
         computer: &ComputerRow,
         key: &Arc<DataKey>,
         pieces: Vec<Bytes>,
-    ) -> Result<ResticFileUpload, RepositoryError> {
+    ) -> Result<ResticFileUpload> {
         let owner = KeyOwner::Unit(computer.unit);
         let writing = stream::iter(pieces).map(|piece| self.write_chunk(owner, Arc::clone(key), piece));
         let written: Vec<_> = writing.buffered(CHUNKS_AT_ONCE).try_collect().await?;
@@ -168,12 +160,8 @@ impl Repositories {
         let upload = UploadId::from_bytes(random(&*self.images.shared.parts.entropy));
         let node = self.images.node();
         let receipt = Receipt { upload, part: 0, node, incarnation, digest: part_digest(upload, 0, &chunks), gc_epoch };
-        let placement = placement::choose_nodes_including(
-            self.requests().view(),
-            ImageId::from_bytes(*upload.as_bytes()),
-            node,
-            |_| false,
-        )?;
+        let file = ImageId::from_bytes(*upload.as_bytes());
+        let placement = placement::choose_nodes_including(self.requests().view(), file, node, |_| false)?;
         Ok(ResticFileUpload { upload, chunks, placement, receipt })
     }
 
@@ -182,7 +170,7 @@ impl Repositories {
         owner: KeyOwner,
         key: Arc<DataKey>,
         piece: Bytes,
-    ) -> Result<(ChunkEntry, ChunkReceipt), RepositoryError> {
+    ) -> Result<(ChunkEntry, ChunkReceipt)> {
         let cluster = self.requests().keyring().cluster();
         let sealed =
             work::blocking(move || encrypt_chunk(cluster, owner, &key, &piece)).await.map_err(|_| Error::Busy)?;

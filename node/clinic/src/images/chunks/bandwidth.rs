@@ -90,21 +90,17 @@ pub struct TransferPermit {
 impl BandwidthLimiter {
     /// Creates the links with the configured caps. Node names come from the Raft membership.
     pub fn new(caps: LinkBandwidthCalendars, zone: CalendarZone, clock: SharedClock, consensus: Consensus) -> Self {
-        Self::with_name_lookup(
-            caps,
-            zone,
-            clock,
-            Box::new(move |node| consensus.member(node.get()).map(|member| member.name)),
-        )
+        let name_of = move |node: NodeId| consensus.member(node.get()).map(|member| member.name);
+        Self::with_name_lookup(caps, zone, clock, Box::new(name_of))
     }
 
     fn with_name_lookup(
         caps: LinkBandwidthCalendars,
         zone: CalendarZone,
         clock: SharedClock,
-        name_of: NameLookup,
+        names: NameLookup,
     ) -> Self {
-        Self { shared: Arc::new(LimiterState { caps, zone, clock, name_of, links: Mutex::default() }) }
+        Self { shared: Arc::new(LimiterState { caps, zone, clock, name_of: names, links: Mutex::default() }) }
     }
 
     fn link(&self, node: NodeId) -> Arc<Link> {
@@ -143,15 +139,11 @@ impl BandwidthLimiter {
         newest: ClusterTime,
     ) -> TransferPermit {
         let link = self.link(node);
-        let rank = match lane {
-            TransferPriority::Awaited => {
-                link.queue().start_transfer(bytes, Instant::now());
-                return TransferPermit { link, bytes };
-            }
-            TransferPriority::Fresh | TransferPriority::Backlog | TransferPriority::Backup => {
-                link.queue().enqueue(lane, newest)
-            }
-        };
+        if lane == TransferPriority::Awaited {
+            link.queue().start_transfer(bytes, Instant::now());
+            return TransferPermit { link, bytes };
+        }
+        let rank = link.queue().enqueue(lane, newest);
         let waiter = QueueGuard { link: &link, rank };
         loop {
             let changed = link.changed.notified();

@@ -11,7 +11,8 @@ use super::upload_notes::{UploadChunkNote, UploadNotes};
 use bytes::Bytes;
 use plantao_node_raft::disk_space_monitor::free_bytes;
 use plantao_node_rules::clinic::images;
-use plantao_node_rules::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, ViewFault, rows};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, rows};
 use plantao_node_store::chunks::{ChunkStore, GetError, PutError, disk_identity};
 use plantao_node_store::storage::state::StateStore;
 use std::path::PathBuf;
@@ -85,7 +86,7 @@ impl LocalChunks {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn registered_incarnation(&self) -> Result<Option<StoreIncarnation>, ViewFault> {
+    pub fn registered_incarnation(&self) -> ViewResult<Option<StoreIncarnation>> {
         let Some(store) = self.store() else { return Ok(None) };
         let here = store.directory().incarnation();
         let row = rows::live_store(&*self.shared.state, self.shared.node)?;
@@ -111,6 +112,14 @@ impl LocalChunks {
         self.shared.refused_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns the registered directory, and the receipt for the chunks that it verifies from now on.
+    fn store_and_receipt(&self) -> Result<(&ChunkStore, ChunkReceipt), StoreChunkError> {
+        let gc_epoch = images::gc_epoch(&*self.shared.state).map_err(StoreChunkError::State)?;
+        let incarnation = self.registered_incarnation().map_err(StoreChunkError::State)?;
+        let (incarnation, store) = incarnation.zip(self.store()).ok_or(StoreChunkError::NoStore)?;
+        Ok((store, ChunkReceipt { incarnation, gc_epoch }))
+    }
+
     /// Stores a chunk durably on this node. `upload_position` is the chunk's upload and its sequence number in that upload.
     ///
     /// # Errors
@@ -121,27 +130,21 @@ impl LocalChunks {
         sealed: Bytes,
         upload_position: Option<(UploadId, u32)>,
     ) -> Result<ChunkReceipt, StoreChunkError> {
-        let gc_epoch = images::gc_epoch(&*self.shared.state).map_err(StoreChunkError::State)?;
-        let (Some(incarnation), Some(store)) =
-            (self.registered_incarnation().map_err(StoreChunkError::State)?, self.store())
-        else {
-            return Err(StoreChunkError::NoStore);
-        };
+        let (store, receipt) = self.store_and_receipt()?;
         let stored = store.put(id, sealed).await;
         if !matches!(stored, Err(PutError::Size { .. } | PutError::DigestMismatch { .. })) {
             *self.refused_at() = stored.is_err().then(Instant::now);
         }
         let stored = stored.map_err(StoreChunkError::Put)?;
-        if stored.incarnation != incarnation {
+        if stored.incarnation != receipt.incarnation {
             // The directory was recreated meanwhile, and the new one is not registered yet.
             return Err(StoreChunkError::NoStore);
         }
         if let Some((upload, sequence)) = upload_position {
-            self.shared
-                .upload_notes
-                .record_chunk(upload, UploadChunkNote { sequence, chunk: id, stored_bytes: stored.bytes });
+            let note = UploadChunkNote { sequence, chunk: id, stored_bytes: stored.bytes };
+            self.shared.upload_notes.record_chunk(upload, note);
         }
-        Ok(ChunkReceipt { incarnation, gc_epoch })
+        Ok(receipt)
     }
 
     /// Reads and syncs each chunk as a put would. Returns which chunks are present and good, and one receipt for all good ones.
@@ -149,22 +152,17 @@ impl LocalChunks {
     /// # Errors
     /// The node has no registered directory, or the state cannot be read.
     pub async fn verify_chunks(&self, ids: &[ChunkId]) -> Result<(Vec<bool>, ChunkReceipt), StoreChunkError> {
-        let gc_epoch = images::gc_epoch(&*self.shared.state).map_err(StoreChunkError::State)?;
-        let (Some(incarnation), Some(store)) =
-            (self.registered_incarnation().map_err(StoreChunkError::State)?, self.store())
-        else {
-            return Err(StoreChunkError::NoStore);
-        };
+        let (store, receipt) = self.store_and_receipt()?;
         let mut good = Vec::with_capacity(ids.len());
         for id in ids {
             // Only a put justifies a receipt, because a put is recorded under the chunk's lock and syncs the file name.
             let kept = match store.get(*id).await {
-                Ok(bytes) => store.put(*id, bytes).await.is_ok_and(|kept| kept.incarnation == incarnation),
+                Ok(bytes) => store.put(*id, bytes).await.is_ok_and(|kept| kept.incarnation == receipt.incarnation),
                 Err(_) => false,
             };
             good.push(kept);
         }
-        Ok((good, ChunkReceipt { incarnation, gc_epoch }))
+        Ok((good, receipt))
     }
 
     /// Summarizes the chunks that this node holds, with ages as of `now`. Returns `None` if there is no readable directory.

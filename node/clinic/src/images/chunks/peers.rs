@@ -152,10 +152,8 @@ impl ChunkPeers {
         let _permit = self.acquire_permit(node, is_put).await;
         let (mut client, header) = self.client_for(node)?;
         let request = convert::put_request(header, &id, sealed, upload_position);
-        let answer =
-            call_with_timeout(node, CHUNK_TIME_MAX, request, |request| async move { client.put_chunk(request).await });
-        let receipt =
-            convert::parse_put_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
+        let answer = call_with_timeout(node, CHUNK_TIME_MAX, request, |request| client.put_chunk(request)).await?;
+        let receipt = convert::parse_put_response(answer).map_err(|source| PeerError::Malformed { node, source })?;
         receipt.map_err(|refusal| PeerError::Refused { node, refusal })
     }
 
@@ -188,10 +186,8 @@ impl ChunkPeers {
     ) -> Result<Bytes, PeerError> {
         let (mut client, header) = self.client_for(node)?;
         let request = convert::get_request(header, &id, can_wait);
-        let answer =
-            call_with_timeout(node, time_max, request, |request| async move { client.get_chunk(request).await });
-        let chunk =
-            convert::parse_get_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
+        let answer = call_with_timeout(node, time_max, request, |request| client.get_chunk(request)).await?;
+        let chunk = convert::parse_get_response(answer).map_err(|source| PeerError::Malformed { node, source })?;
         let sealed = chunk.map_err(|refusal| PeerError::Refused { node, refusal })?;
         if chunk_id(&sealed) == id { Ok(sealed) } else { Err(PeerError::DigestMismatch { node, id }) }
     }
@@ -204,9 +200,8 @@ impl ChunkPeers {
         let ids = ids.get(..HAVE_MAX).unwrap_or(ids);
         let (mut client, header) = self.client_for(node)?;
         let request = convert::have_request(header, ids);
-        let answer =
-            call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.have_chunks(request).await });
-        convert::parse_have_response(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        let answer = call_with_timeout(node, QUERY_TIMEOUT, request, |request| client.have_chunks(request)).await?;
+        convert::parse_have_response(ids.len(), answer).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Makes the node read and verify these chunks. Returns which are good, and a receipt for the good ones. Takes at most
@@ -222,14 +217,8 @@ impl ChunkPeers {
         let ids = ids.get(..CHALLENGE_CHUNKS_MAX).unwrap_or(ids);
         let (mut client, header) = self.client_for(node)?;
         let request = convert::verify_request(header, ids);
-        let answer =
-            call_with_timeout(
-                node,
-                READ_TIME_MAX,
-                request,
-                |request| async move { client.verify_chunks(request).await },
-            );
-        convert::parse_verify_response(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        let answer = call_with_timeout(node, READ_TIME_MAX, request, |request| client.verify_chunks(request)).await?;
+        convert::parse_verify_response(ids.len(), answer).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Requests proofs that a node has these chunks (`chunks::challenge`). The caller must compare them with the correct proofs.
@@ -246,9 +235,8 @@ impl ChunkPeers {
         let ids = ids.get(..CHALLENGE_CHUNKS_MAX).unwrap_or(ids);
         let (mut client, header) = self.client_for(node)?;
         let request = convert::challenge_request(header, nonce, ids);
-        let answer =
-            call_with_timeout(node, READ_TIME_MAX, request, |request| async move { client.challenge(request).await });
-        convert::parse_challenge(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        let answer = call_with_timeout(node, READ_TIME_MAX, request, |request| client.challenge(request)).await?;
+        convert::parse_challenge(ids.len(), answer).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Requests a node's summary of the chunks that it holds.
@@ -258,9 +246,8 @@ impl ChunkPeers {
     pub async fn fetch_inventory(&self, node: NodeId) -> Result<ChunkInventory, PeerError> {
         let (mut client, header) = self.client_for(node)?;
         let request = convert::inventory_request(header);
-        let answer =
-            call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.held(request).await });
-        convert::parse_inventory(answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        let answer = call_with_timeout(node, QUERY_TIMEOUT, request, |request| client.held(request)).await?;
+        convert::parse_inventory(answer).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// The chunks that a node says it holds, in order of their ids, after `after`, at most `limit` (and [`LIST_MAX`]).
@@ -276,9 +263,8 @@ impl ChunkPeers {
     ) -> Result<Vec<ListedChunk>, PeerError> {
         let (mut client, header) = self.client_for(node)?;
         let request = convert::list_request(header, partition, after.as_ref(), limit.min(LIST_MAX));
-        let answer =
-            call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.list_held(request).await });
-        convert::parse_list_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        let answer = call_with_timeout(node, QUERY_TIMEOUT, request, |request| client.list_held(request)).await?;
+        convert::parse_list_response(answer).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Requests the list of chunks that a node has received for an open upload.
@@ -288,14 +274,8 @@ impl ChunkPeers {
     pub async fn fetch_upload_notes(&self, node: NodeId, upload: UploadId) -> Result<Vec<UploadChunkNote>, PeerError> {
         let (mut client, header) = self.client_for(node)?;
         let request = convert::notes_request(header, upload);
-        let answer =
-            call_with_timeout(
-                node,
-                QUERY_TIMEOUT,
-                request,
-                |request| async move { client.upload_notes(request).await },
-            );
-        convert::parse_notes_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        let answer = call_with_timeout(node, QUERY_TIMEOUT, request, |request| client.upload_notes(request)).await?;
+        convert::parse_notes_response(answer).map_err(|source| PeerError::Malformed { node, source })
     }
 }
 

@@ -3,7 +3,8 @@
 
 use plantao_node_rules::clinic::images::{ChunkHolder, ChunkHolders, PLACEMENT_NODES_MAX, SITES_MIN};
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::{ImageId, NodeId, Outcome, Rejection, View, ViewFault, layout};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::{ImageId, NodeId, Outcome, Rejection, View, layout};
 use plantao_node_store::chunks::placement::{CANDIDATES_MAX, PlacementCandidate, PlacementRules, place_copies};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,25 +18,17 @@ pub(crate) fn choose_nodes(
     view: &dyn View,
     image: ImageId,
     is_unreachable: impl Fn(&NodeId) -> bool,
-) -> Result<Vec<NodeId>, ViewFault> {
+) -> ViewResult<Vec<NodeId>> {
     let holders = ChunkHolders::read_non_leaving(view)?;
-    let candidates: Vec<PlacementCandidate> = holders
-        .by_node
-        .into_iter()
-        .take(CANDIDATES_MAX)
-        .map(|(node, holder)| PlacementCandidate {
-            node,
-            site: holder.site,
-            country: holder.country,
-            medium: holder.medium,
-            is_off_site: holder.off_site,
-        })
-        .collect();
-    let here: Vec<PlacementCandidate> = candidates
-        .iter()
-        .filter(|candidate| candidate.is_off_site || !is_unreachable(&candidate.node))
-        .cloned()
-        .collect();
+    let candidate = |(node, ChunkHolder { site, country, medium, off_site, .. })| PlacementCandidate {
+        node,
+        site,
+        country,
+        medium,
+        is_off_site: off_site,
+    };
+    let candidates = Vec::from_iter(holders.by_node.into_iter().take(CANDIDATES_MAX).map(candidate));
+    let here = Vec::from_iter(candidates.iter().filter(|one| one.is_off_site || !is_unreachable(&one.node)).cloned());
     let (wanted, reachable) = (pick_nodes(image, &candidates), pick_nodes(image, &here));
     Ok(if reachable.len() >= wanted.len() { reachable } else { wanted })
 }
@@ -49,7 +42,7 @@ pub(crate) fn choose_nodes_including(
     file: ImageId,
     holder: NodeId,
     is_unreachable: impl Fn(&NodeId) -> bool,
-) -> Result<Vec<NodeId>, ViewFault> {
+) -> ViewResult<Vec<NodeId>> {
     let mut nodes = choose_nodes(view, file, is_unreachable)?;
     let holders = ChunkHolders::read(view)?.by_node;
     if nodes.contains(&holder) || !holders.contains_key(&holder) {
@@ -61,10 +54,8 @@ pub(crate) fn choose_nodes_including(
     // The holder replaces a unit, unless that would lose a site or the second medium.
     let is_spare = |unit: &NodeId| {
         let (sites_left, media_left) = count_sites_and_media(&holders, nodes.iter().filter(|node| *node != unit));
-        *unit != holder
-            && holders.get(unit).is_some_and(|it| !it.off_site)
-            && sites_left >= sites
-            && media_left >= media
+        let is_other_unit = *unit != holder && holders.get(unit).is_some_and(|it| !it.off_site);
+        is_other_unit && sites_left >= sites && media_left >= media
     };
     let replaced =
         nodes.iter().copied().find(is_spare).filter(|_| !is_leaving && nodes.len() > PlacementRules::default().copies);
@@ -78,11 +69,7 @@ pub(crate) fn choose_nodes_including(
 ///
 /// # Errors
 /// The state cannot be read.
-pub(crate) fn top_up_placement(
-    view: &dyn View,
-    image: ImageId,
-    placement: &[NodeId],
-) -> Result<Vec<NodeId>, ViewFault> {
+pub(crate) fn top_up_placement(view: &dyn View, image: ImageId, placement: &[NodeId]) -> ViewResult<Vec<NodeId>> {
     let mut further = choose_nodes(view, image, |_| false)?;
     let holders = ChunkHolders::read_non_leaving(view)?.by_node;
     let copies = further.len();
@@ -98,19 +85,13 @@ pub(crate) fn top_up_placement(
     }
     while nodes.len() < copies || count_sites(&nodes) < sites {
         further.retain(|node| !nodes.contains(node));
-        let Some(best) = further.iter().max_by_key(|node| count_sites_and_media(&holders, nodes.iter().chain([*node])))
-        else {
-            break;
-        };
+        let spread = |node: &&NodeId| count_sites_and_media(&holders, nodes.iter().chain([*node]));
+        let Some(best) = further.iter().max_by_key(spread) else { break };
         nodes.push(*best);
     }
     // A node that is leaving remains a source.
-    nodes.extend(
-        ChunkHolders::read(view)?
-            .filtered(|node| placement.contains(node) && !holders.contains_key(node))
-            .by_node
-            .into_keys(),
-    );
+    let leaving = ChunkHolders::read(view)?.filtered(|node| placement.contains(node) && !holders.contains_key(node));
+    nodes.extend(leaving.by_node.into_keys());
     nodes.sort_unstable();
     Ok(nodes)
 }

@@ -82,7 +82,7 @@ impl DirectoryRegistration {
             };
             let text = plantao_text::error_chain_text(&error).english();
             // Every start begins with a wait for a leader or for this node's own row, so those errors are not logged.
-            if !matches!(error, RegistrationError::Propose(Error::Unavailable { .. } | Error::Busy | Error::Unknown))
+            if !matches!(&error, RegistrationError::Propose(error) if error.is_transient())
                 && last_logged.as_ref() != Some(&text)
             {
                 warn!(error = %text, "the chunk directory of this node does not count yet");
@@ -106,15 +106,11 @@ impl DirectoryRegistration {
             }
         }
         let store = self.run_blocking(Self::open_directory).await?;
-        let disk = self
-            .run_blocking(|this| disk_identity::disk_id_of(&this.options.path).map_err(|_| RegistrationError::Inspect))
-            .await?;
+        let disk_id = |this: &Self| disk_identity::disk_id_of(&this.options.path).or(Err(RegistrationError::Inspect));
+        let disk = self.run_blocking(disk_id).await?;
         let incarnation = store.directory().incarnation();
         let row = rows::chunk_store(view, node)?;
-        if row
-            .as_ref()
-            .is_some_and(|row| row.incarnation == incarnation && row.disk == disk && row.medium == self.medium)
-        {
+        if row.is_some_and(|row| row.incarnation == incarnation && row.disk == disk && row.medium == self.medium) {
             return Ok(());
         }
         if rows::node(view, node)?.is_none() {

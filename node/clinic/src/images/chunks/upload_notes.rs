@@ -58,13 +58,7 @@ impl UploadNotes {
     pub fn chunks_of(&self, upload: UploadId) -> Vec<UploadChunkNote> {
         let inner = self.lock();
         let notes = inner.uploads.get(&upload).into_iter().flatten();
-        notes
-            .map(|(sequence, (chunk, stored_bytes))| UploadChunkNote {
-                sequence: *sequence,
-                chunk: *chunk,
-                stored_bytes: *stored_bytes,
-            })
-            .collect()
+        notes.map(|(&sequence, &(chunk, stored_bytes))| UploadChunkNote { sequence, chunk, stored_bytes }).collect()
     }
 
     /// Drops the notes of an upload that has ended.

@@ -1,18 +1,13 @@
 //! Lists images and documents for staff, and encrypts the reason of a withdrawal.
 
 use crate::images::Files;
-use crate::pipeline::Error;
-use crate::pipeline::content::ImageContent;
-use crate::pipeline::frames::REASON_VERSION;
-use crate::pipeline::frames::image_binding;
-use crate::pipeline::profiles::Profiles;
-use crate::pipeline::provisional::majority::MajorityStatus;
+use crate::pipeline::frames::{REASON_VERSION, image_binding};
 use crate::pipeline::read::page_across_registrations;
+use crate::pipeline::{Error, ImageContent, Result, is_allowed};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::clinic::images::FileCategory;
-use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImageCursor, ImageRow};
 use plantao_node_rules::{Actor, ActorId, ImageId, PatientId, Rejection, Role, UnitId, rows};
@@ -62,8 +57,7 @@ impl ListedFile {
 
 /// A person sees the whole chart. A program with a certificate of one unit may open no file of another unit.
 fn is_outside_programs_unit(actor: &Actor, row: &ImageRow) -> bool {
-    actor.via_program.is_none()
-        && check_access(actor, row.category().module(), Action::Read, Some(row.unit)) != AccessDecision::Allowed
+    actor.via_program.is_none() && !is_allowed(actor, row.category().module(), Action::Read, Some(row.unit))
 }
 
 pub struct FilesPage {
@@ -78,7 +72,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn read_page(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage, Error> {
+    pub(crate) async fn read_page(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage> {
         let is_chart = matches!(query.owner, FileOwner::Documents(_));
         // A professional who also works at reception keeps reception's view of a chart that is closed to them.
         let is_closed = match query.owner {
@@ -119,7 +113,7 @@ impl Files<'_> {
         actor: &Actor,
         owner: FileOwner,
         sees_consent_forms_only: bool,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let (module, patient) = match owner {
             FileOwner::Images(patient) => (Module::Images, patient),
             FileOwner::Documents(patient) if sees_consent_forms_only => (Module::Patients, patient),
@@ -131,7 +125,7 @@ impl Files<'_> {
             }
         };
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
-        if MajorityStatus::new(self).expired_limit_restricts(actor) {
+        if self.majority().expired_limit_restricts(actor) {
             return Err(Error::CutOffTooLong);
         }
         self.authorize_read(actor, module, unit, Object::Many, Some(patient)).await?;
@@ -141,7 +135,7 @@ impl Files<'_> {
         self.audit_read(actor, object, Some(patient), Some(0)).await
     }
 
-    fn page_of_rows(&self, query: FilesQuery) -> Result<Vec<(ImageId, ImageRow)>, Error> {
+    fn page_of_rows(&self, query: FilesQuery) -> Result<Vec<(ImageId, ImageRow)>> {
         let FilesQuery { owner, order, after, limit, .. } = query;
         let view = self.view();
         let place = |(id, row): &(ImageId, ImageRow)| (row.taken_at, *id);
@@ -163,33 +157,24 @@ impl Files<'_> {
         id: ImageId,
         row: ImageRow,
         blocked_by: Option<Rejection>,
-    ) -> Result<ListedFile, Error> {
+    ) -> Result<ListedFile> {
         let key = self.key_of_owner(row.owner()).await?;
         let content = match row.category() {
             FileCategory::Images => None,
-            FileCategory::Documents | FileCategory::UnitDocuments => Some(ImageContent {
-                sha256: self.decrypt_image_digests(&key, id, &row)?.sha256,
-                ..self.decrypt_image_metadata(&key, row.owner(), id, &row.content)?
-            }),
+            FileCategory::Documents | FileCategory::UnitDocuments => Some(self.decrypt_file_details(&key, id, &row)?),
         };
-        let reason =
-            match row.withdrawal.as_ref().and_then(|withdraw_file_command| withdraw_file_command.reason.as_ref()) {
-                Some(frame) => {
-                    let reason = self.decrypt(&key, image_binding(row.owner(), &id, REASON_VERSION), frame)?;
-                    String::from_utf8_lossy(&reason).into_owned()
-                }
-                None => String::new(),
-            };
+        let frame = row.withdrawal.as_ref().and_then(|withdrawal| withdrawal.reason.as_ref());
+        let reason = frame.map(|frame| self.decrypt(&key, image_binding(row.owner(), &id, REASON_VERSION), frame));
+        let reason = String::from_utf8_lossy(&reason.transpose()?.unwrap_or_default()).into_owned();
         Ok(ListedFile { id, row, content, blocked_by, reason, sender: String::new(), withdrawer: String::new() })
     }
 
-    fn fill_in_names(&self, files: &mut [ListedFile]) -> Result<(), Error> {
-        let withdrawer =
-            |file: &ListedFile| file.row.withdrawal.as_ref().map(|withdraw_file_command| withdraw_file_command.by);
+    fn fill_in_names(&self, files: &mut [ListedFile]) -> Result<()> {
+        let withdrawer = |file: &ListedFile| file.row.withdrawal.as_ref().map(|withdrawal| withdrawal.by);
         let people: BTreeSet<ActorId> =
             files.iter().flat_map(|file| [Some(file.row.sent_by), withdrawer(file)]).flatten().collect();
         for person in people {
-            let name = Profiles::new(self).name_of(person)?;
+            let name = self.profiles().name_of(person)?;
             for file in files.iter_mut() {
                 if file.row.sent_by == person {
                     file.sender.clone_from(&name);

@@ -14,15 +14,16 @@
 //! the last put must be older than any upload can be. Puts from before the start count as made at the start.
 
 use super::{ChunkMaintenance, chunk_log_field};
-use crate::pipeline::{Consistency, Error};
+use crate::pipeline::{Consistency, Error, Result};
 use plantao_net::time::signed_millis;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::clinic::images::{
     ChunkWithTombstoneEpoch, FinishGc, PART_CHUNKS_MAX, PutTombstones, UPLOAD_MS_MAX, may_unlink_chunk,
 };
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{ChunkDirectoryRef, PAGE_ROWS_MAX, TombstoneRow};
-use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, View, ViewFault, rows};
+use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, View, rows};
 use plantao_node_store::chunks::{ChunkRemovalInputs, ChunkStore, RemovalOutcome};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -108,7 +109,7 @@ pub async fn collect_garbage(maintenance: ChunkMaintenance) {
     }
 }
 
-fn log_failure(result: Result<(), Error>) {
+fn log_failure(result: Result<()>) {
     match result {
         // Nothing is deleted while the node is cut off or an election runs.
         Ok(()) | Err(Error::Unavailable { .. } | Error::Busy | Error::Unknown) => {}
@@ -117,9 +118,7 @@ fn log_failure(result: Result<(), Error>) {
 }
 
 /// Catches up with the leader, and returns this node's chunk directory and its identity in the rows, if it is registered.
-async fn registered_directory(
-    maintenance: &ChunkMaintenance,
-) -> Result<Option<(ChunkDirectoryRef, ChunkStore)>, Error> {
+async fn registered_directory(maintenance: &ChunkMaintenance) -> Result<Option<(ChunkDirectoryRef, ChunkStore)>> {
     maintenance.requests.wait_for_consistency(Consistency::Linearizable).await?;
     let registered = maintenance.chunks.registered_incarnation()?;
     let store = maintenance.chunks.store().cloned();
@@ -133,7 +132,7 @@ fn due_tombstones(
     own_store: ChunkDirectoryRef,
     now: ClusterTime,
     delete_after: Duration,
-) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
+) -> ViewResult<Vec<(ChunkId, TombstoneRow)>> {
     let delete_after_ms = signed_millis(delete_after);
     let mut due = Vec::new();
     let mut after = None;
@@ -154,7 +153,7 @@ fn due_tombstones(
     }
 }
 
-async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &GcEpochLastSeen) -> Result<(), Error> {
+async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &GcEpochLastSeen) -> Result<()> {
     if rows::image_counters(&**maintenance.chunks.state())?.tombstones == 0 {
         return Ok(());
     }
@@ -220,7 +219,7 @@ fn find_orphans(
     store: &ChunkStore,
     own_store: ChunkDirectoryRef,
     written_before: ClusterTime,
-) -> Result<Vec<ChunkWithTombstoneEpoch>, ViewFault> {
+) -> ViewResult<Vec<ChunkWithTombstoneEpoch>> {
     let mut orphans = Vec::new();
     let mut after = None;
     loop {
@@ -244,7 +243,7 @@ fn find_orphans(
     }
 }
 
-async fn tombstone_orphans(maintenance: &ChunkMaintenance) -> Result<(), Error> {
+async fn tombstone_orphans(maintenance: &ChunkMaintenance) -> Result<()> {
     let Some((own_store, store)) = registered_directory(maintenance).await? else { return Ok(()) };
     let now = maintenance.requests.clock().now().millis();
     let age = signed_millis(maintenance.options.orphan_after);

@@ -5,10 +5,11 @@
 //! the rows is the latest. A leader that is cut off proposes in vain.
 
 use super::ChunkMaintenance;
-use crate::pipeline::Error;
+use crate::pipeline::Result;
 use plantao_node_rules::clinic::images::{DropPart, ExpireIntents};
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
-use plantao_node_rules::{Command, Outcome, Rejection, UploadId, View, ViewFault, rows};
+use plantao_node_rules::{Command, Outcome, Rejection, UploadId, View, rows};
 use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{info, warn};
@@ -29,14 +30,14 @@ pub async fn expire_uploads(maintenance: ChunkMaintenance) {
             continue;
         }
         if let Err(error) = propose_upload_expiry_if_due(&maintenance).await
-            && !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown)
+            && !error.is_transient()
         {
             warn!(%error, "uploads that are over cannot be ended");
         }
     }
 }
 
-async fn propose_upload_expiry_if_due(maintenance: &ChunkMaintenance) -> Result<(), Error> {
+async fn propose_upload_expiry_if_due(maintenance: &ChunkMaintenance) -> Result<()> {
     let progress = maintenance.requests.consensus().applied_progress();
     // The leader stamps the next entry with at least this time.
     let now = maintenance.requests.consensus().cluster_time();
@@ -64,7 +65,7 @@ async fn propose_upload_expiry_if_due(maintenance: &ChunkMaintenance) -> Result<
 }
 
 /// Returns the parts of closed uploads whose patient has no open upload. An open upload might refer to the same chunks.
-fn parts_to_drop(view: &dyn View) -> Result<Vec<(UploadId, u32)>, ViewFault> {
+fn parts_to_drop(view: &dyn View) -> ViewResult<Vec<(UploadId, u32)>> {
     let mut parts = Vec::new();
     for (upload, row) in rows::closed_uploads(view, CLOSED_MAX)? {
         if rows::has_open_upload(view, row.patient)? {

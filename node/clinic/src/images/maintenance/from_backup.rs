@@ -3,7 +3,7 @@
 //! A returned chunk needs no entry in the log. Readers find it at once, and repair verifies it and gives the receipt.
 
 use super::{ChunkMaintenance, booked};
-use crate::images::{Error, StoreChunkError};
+use crate::images::{Error, Result, StoreChunkError};
 use bytes::Bytes;
 use plantao_node_rules::clinic::images::{ChunkHolders, CopyCounts};
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, UploadRow};
@@ -36,7 +36,7 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The node has no chunk directory, or its rows cannot be read.
-    pub fn missing_chunks(&self, from: MissingChunksCursor) -> Result<MissingChunks, Error> {
+    pub fn missing_chunks(&self, from: MissingChunksCursor) -> Result<MissingChunks> {
         let view = self.requests.view();
         let node = self.chunks.node();
         let directory = self.chunks.store().ok_or(Error::NoStore)?.directory();
@@ -83,7 +83,7 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The chunk directory does not accept the chunk.
-    pub async fn store_chunk_from_backup(&self, id: ChunkId, sealed: Bytes) -> Result<bool, Error> {
+    pub async fn store_chunk_from_backup(&self, id: ChunkId, sealed: Bytes) -> Result<bool> {
         if !rows::is_chunk_referenced(self.requests.view(), id)? {
             return Ok(true);
         }

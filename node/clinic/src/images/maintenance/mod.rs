@@ -41,7 +41,7 @@ pub use repositories::maintain_repositories;
 pub use scrubbing::run_scrub;
 
 use super::{ChunkPeers, LocalChunks};
-use crate::pipeline::{Error, Requests, propose_as_node};
+use crate::pipeline::{Requests, Result, propose_as_node};
 use plantao_net::identity::Identity;
 use plantao_node_rules::{ChunkId, Command, Outcome};
 use plantao_node_store::chunks::scrub::ScrubOptions;
@@ -144,7 +144,7 @@ impl ChunkMaintenance {
         &self.chunks
     }
 
-    async fn propose_as_node(&self, command: Command) -> Result<Outcome, Error> {
+    async fn propose_as_node(&self, command: Command) -> Result<Outcome> {
         propose_as_node(&self.requests, &self.identity, command).await.map(|written| written.outcome)
     }
 }

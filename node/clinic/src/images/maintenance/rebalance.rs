@@ -6,10 +6,11 @@
 
 use super::ChunkMaintenance;
 use crate::images::chunks::placement::top_up_placement;
-use crate::pipeline::Error;
+use crate::pipeline::{Error, Result};
 use plantao_node_rules::clinic::images::{COPIES_WANTED, ChunkHolder, ChunkHolders, RePlace, SITES_MIN};
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
-use plantao_node_rules::{Command, NodeId, Outcome, UploadId, View, ViewFault, rows};
+use plantao_node_rules::{Command, NodeId, Outcome, UploadId, View, rows};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -47,7 +48,7 @@ pub async fn rebalance_images(maintenance: ChunkMaintenance) {
 async fn rebalance_once(
     maintenance: &ChunkMaintenance,
     settled: Option<&BTreeSet<NodeId>>,
-) -> Result<Option<BTreeSet<NodeId>>, Error> {
+) -> Result<Option<BTreeSet<NodeId>>> {
     let state = Arc::clone(maintenance.requests.state());
     let live: BTreeSet<NodeId> = ChunkHolders::read_non_leaving(&*state)?.by_node.into_keys().collect();
     if settled == Some(&live) {
@@ -71,7 +72,7 @@ async fn rebalance_once(
 }
 
 /// Returns up to `limit` images that are placed on fewer nodes than possible, each with its new placement.
-fn find_under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<NodeId>)>, ViewFault> {
+fn find_under_replicated(view: &dyn View, limit: usize) -> ViewResult<Vec<(UploadId, Vec<NodeId>)>> {
     let holders = ChunkHolders::read_non_leaving(view)?.by_node;
     let most = usize::try_from(COPIES_WANTED).unwrap_or(usize::MAX).min(holders.len());
     let has_off_site = holders.values().any(|holder| holder.off_site);

@@ -4,13 +4,14 @@
 //! A receipt counts as a copy only if its node answers and has its chunk directory. A file that the nodes do not hold never relies on them.
 
 use super::ChunkMaintenance;
-use crate::pipeline::Error;
+use crate::pipeline::{Error, Result};
 use futures_util::future::join_all;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::images::{ChunkHolders, CopyCounts, SITES_MIN};
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
-use plantao_node_rules::{ChunkId, NodeId, UploadId, View, ViewFault, layout, rows};
+use plantao_node_rules::{ChunkId, NodeId, UploadId, View, layout, rows};
 use plantao_node_store::chunks::challenge::CHALLENGE_CHUNKS_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -38,7 +39,7 @@ impl ChunkMaintenance {
         &self,
         nodes: BTreeSet<NodeId>,
         answering: BTreeSet<NodeId>,
-    ) -> Result<(FilesAtRisk, UnverifiedCopies), Error> {
+    ) -> Result<(FilesAtRisk, UnverifiedCopies)> {
         let has_directory = async |node: NodeId| {
             let is_there = match node == self.chunks.node() {
                 true => self.chunks.store().is_some(),
@@ -72,7 +73,7 @@ fn count_files_at_risk(
     view: &dyn View,
     nodes: &BTreeSet<NodeId>,
     answering: &BTreeSet<NodeId>,
-) -> Result<(FilesAtRisk, UnverifiedCopies), ViewFault> {
+) -> ViewResult<(FilesAtRisk, UnverifiedCopies)> {
     let mut sites = layout::sites_of_staying_members(view)?;
     sites.retain(|node, _| !nodes.contains(node));
     let has_one_site = BTreeSet::from_iter(sites.values()).len() < SITES_MIN as usize;
@@ -110,10 +111,7 @@ fn count_files_at_risk(
 }
 
 /// The files that are placed on each node and lack a receipt of its directory.
-fn missing_files_by_node(
-    view: &dyn View,
-    holders: &ChunkHolders,
-) -> Result<BTreeMap<NodeId, BTreeSet<UploadId>>, ViewFault> {
+fn missing_files_by_node(view: &dyn View, holders: &ChunkHolders) -> ViewResult<BTreeMap<NodeId, BTreeSet<UploadId>>> {
     let mut backlogs = BTreeMap::new();
     for (node, holder) in &holders.by_node {
         let backlog: &mut BTreeSet<UploadId> = backlogs.entry(*node).or_default();

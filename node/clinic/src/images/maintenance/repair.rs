@@ -13,11 +13,12 @@ use super::fetch::{ChunkSource, FetchError, PeerBackoff, backoff};
 use super::wanted::{self, CompareError, MissingPart, MissingPartsBudget};
 use super::{ChunkMaintenance, booked, chunk_log_field};
 use crate::images::ChunkReceipt;
-use crate::pipeline::Error;
+use crate::pipeline::{Result, add_ms};
 use plantao_node_base::work::spawn_blocking_in_set;
 use plantao_node_rules::clinic::images::{PutReceipts, RECEIPTS_MAX, Receipt};
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{ChunkTotals, PartId, StoreRow};
-use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, PartDigest, StoreIncarnation, ViewFault, rows};
+use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, PartDigest, StoreIncarnation, rows};
 use plantao_node_store::chunks::ChunkFault;
 use plantao_node_store::chunks::bandwidth::transfer_queue::{QueuedChunk, TransferPriority, TransferQueue};
 use std::collections::{BTreeMap, BTreeSet};
@@ -75,8 +76,8 @@ enum RepairJobResult {
         result: Result<ChunkReceipt, FetchError>,
         is_capped: bool,
     },
-    Proposed(Vec<Receipt>, Result<Outcome, Error>),
-    Listed(Result<Vec<MissingPart>, ViewFault>),
+    Proposed(Vec<Receipt>, Result<Outcome>),
+    Listed(ViewResult<Vec<MissingPart>>),
     /// The lost chunks, with the directory's `departures` counter at the start of the comparison. The counter is `None` if the
     /// previous result was still valid or the comparison failed.
     Compared(Option<u64>, Result<Vec<(ChunkId, u32)>, CompareError>),
@@ -217,11 +218,8 @@ impl RepairTask {
         let registered = self.registered;
         // Cluster time stands still while it is ahead of the clock, so the grace period would never end.
         let consensus = self.maintenance.requests.consensus();
-        let before = consensus.cluster_time().millis().saturating_add(if consensus.cluster_time_ahead().is_some() {
-            1
-        } else {
-            -GRACE_MS
-        });
+        let before =
+            add_ms(consensus.cluster_time(), if consensus.cluster_time_ahead().is_some() { 1 } else { -GRACE_MS });
         let backups =
             usize::try_from(self.lanes.backlog().chunks[TransferPriority::Backup as usize]).unwrap_or(usize::MAX);
         let is_far_behind = store.expected.minus(store.received).chunks > FEW_CHUNKS;
@@ -230,7 +228,6 @@ impl RepairTask {
             backups: if self.has_room_for_backups() { BACKUPS_WAITING_MAX.saturating_sub(backups) } else { 0 },
         };
         spawn_blocking_in_set(&mut self.jobs, move || {
-            let before = ClusterTime::saturating_from_millis(before);
             let mut listing = || {
                 let booked =
                     if is_far_behind { booked::uploads_of_booked_patients(&*state, node, before)? } else { Vec::new() };
@@ -257,9 +254,8 @@ impl RepairTask {
         let registered = self.registered;
         let compared_departures = self.compared.filter(|(_, until)| now < *until).map(|(departures, _)| departures);
         spawn_blocking_in_set(&mut self.jobs, move || {
-            if let Err(error) =
-                (0..=u8::MAX).try_for_each(|partition| store.directory().forget_vanished_files(partition).map(drop))
-            {
+            let forget = |partition| store.directory().forget_vanished_files(partition).map(drop);
+            if let Err(error) = (0..=u8::MAX).try_for_each(forget) {
                 return RepairJobResult::Compared(None, Err(CompareError::Names(error)));
             }
             let departures = store.directory().removal_count();
@@ -315,10 +311,9 @@ impl RepairTask {
 
     /// Queues a fetch for a chunk whose bad copy was set aside.
     fn enqueue_bad_copy(&mut self, id: ChunkId) {
-        let state = self.maintenance.chunks.state();
-        let node = self.maintenance.chunks.node();
+        let chunks = &self.maintenance.chunks;
         // A chunk is not fetched if no image refers to it, or if an open upload will send it again anyway.
-        if wanted::should_hold_chunk(&**state, node, id).unwrap_or(false) && !self.in_flight.contains(&id) {
+        if wanted::should_hold_chunk(&**chunks.state(), chunks.node(), id).unwrap_or(false) {
             self.enqueue_urgent(id, 1 << 20);
         }
     }
@@ -334,11 +329,14 @@ impl RepairTask {
         let mut held_back = Vec::new();
         while self.in_flight.len() < IN_FLIGHT_MAX && held_back.len() < SKIPPED_MAX {
             let Some(chunk) = self.lanes.pop() else { break };
-            if chunk.lane == TransferPriority::Backup && !self.has_room_for_backups() {
-                self.on_chunk_fetched(chunk, Err(FetchError::NotWanted));
-                continue;
-            }
-            let source = match self.maintenance.choose_source(&self.failing, chunk.id) {
+
+            let has_room = chunk.lane != TransferPriority::Backup || self.has_room_for_backups();
+            let source = if has_room {
+                self.maintenance.choose_source(&self.failing, chunk.id)
+            } else {
+                Err(FetchError::NotWanted)
+            };
+            let source = match source {
                 Ok(source) => source,
                 Err(error) => {
                     self.on_chunk_fetched(chunk, Err(error));
@@ -368,9 +366,7 @@ impl RepairTask {
         match result {
             RepairJobResult::Fetched { chunk, result: on_fetched, is_capped } => {
                 self.in_flight.remove(&chunk.id);
-                if is_capped {
-                    self.capped_in_flight = false;
-                }
+                self.capped_in_flight &= !is_capped;
                 self.on_chunk_fetched(chunk, on_fetched);
             }
             RepairJobResult::Proposed(receipts, proposal) => self.on_receipts_proposed(receipts, proposal),
@@ -432,10 +428,8 @@ impl RepairTask {
                     FetchError::NotWanted => return,
                     FetchError::NoCopy if self.without_source.len() < WAITING_MAX => {
                         if self.without_source.insert(id) {
-                            warn!(
-                                chunk = chunk_log_field(&id),
-                                "no node has a good copy of a chunk that should be here"
-                            );
+                            let chunk = chunk_log_field(&id);
+                            warn!(chunk, "no node has a good copy of a chunk that should be here");
                         }
                     }
                     FetchError::Store(error) => {
@@ -479,14 +473,8 @@ impl RepairTask {
         if self.receipts.is_empty() {
             self.receipts_since = Instant::now();
         }
-        self.receipts.push(Receipt {
-            upload: part_id.upload,
-            part: part_id.part,
-            node: self.maintenance.chunks.node(),
-            incarnation: receipt.incarnation,
-            digest,
-            gc_epoch,
-        });
+        let (PartId { upload, part }, node) = (part_id, self.maintenance.chunks.node());
+        self.receipts.push(Receipt { upload, part, node, incarnation: receipt.incarnation, digest, gc_epoch });
     }
 
     /// Proposes the queued receipts: in batches while more chunks are being fetched, and otherwise at once.
@@ -512,7 +500,7 @@ impl RepairTask {
         });
     }
 
-    fn on_receipts_proposed(&mut self, receipts: Vec<Receipt>, proposal: Result<Outcome, Error>) {
+    fn on_receipts_proposed(&mut self, receipts: Vec<Receipt>, proposal: Result<Outcome>) {
         self.proposing = false;
         match proposal {
             Ok(Outcome::Rejected(rejection)) => {
@@ -523,7 +511,7 @@ impl RepairTask {
                 self.maintenance.counters.receipt_count.fetch_add(receipts.len() as u64, Ordering::Relaxed);
             }
             Err(error) => {
-                if !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown) {
+                if !error.is_transient() {
                     warn!(%error, "receipts of repaired parts do not reach the log");
                 }
                 // Proposing a receipt twice is harmless.

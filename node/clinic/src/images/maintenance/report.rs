@@ -4,7 +4,7 @@
 use super::ChunkMaintenance;
 use super::backlog::{ChunkBacklog, LinkRate, estimate_backlog};
 use crate::images::chunks::convert::ChunkInventory;
-use crate::pipeline::Error;
+use crate::pipeline::Result;
 use plantao_node_rules::rows::{ChunkTotals, ImageCounters, PAGE_ROWS_MAX};
 use plantao_node_rules::{NodeId, rows};
 use std::collections::BTreeMap;
@@ -60,15 +60,11 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub async fn cluster_report(&self) -> Result<ImagesReport, Error> {
+    pub async fn cluster_report(&self) -> Result<ImagesReport> {
         let mut report = self.report_from_rows(|_| true)?;
         // A hung node must not slow down the status of the others.
-        let nodes = report
-            .nodes
-            .iter()
-            .map(|copies| copies.node)
-            .filter(|node| self.requests.consensus().reachability().silent_for(node.get()).is_none())
-            .collect();
+        let answers = |node: &NodeId| self.requests.consensus().reachability().silent_for(node.get()).is_none();
+        let nodes = report.nodes.iter().map(|copies| copies.node).filter(answers).collect();
         let mut directories = self.query_directories(nodes).await;
         for copies in &mut report.nodes {
             copies.directory = directories.remove(&copies.node);
@@ -80,7 +76,7 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn local_report(&self) -> Result<ImagesReport, Error> {
+    pub fn local_report(&self) -> Result<ImagesReport> {
         let us = self.chunks.node();
         let mut report = self.report_from_rows(|node| node == us)?;
         if let Some(own) = report.nodes.first_mut() {
@@ -93,12 +89,12 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn shortest_backlog_time(&self) -> Result<Option<Duration>, Error> {
+    pub fn shortest_backlog_time(&self) -> Result<Option<Duration>> {
         let behind = self.report_from_rows(|_| true)?.nodes.into_iter().filter(|node| node.backlog.amount.bytes > 0);
         Ok(behind.filter_map(|node| node.backlog.estimated_time).min())
     }
 
-    fn report_from_rows(&self, wanted: impl Fn(NodeId) -> bool) -> Result<ImagesReport, Error> {
+    fn report_from_rows(&self, wanted: impl Fn(NodeId) -> bool) -> Result<ImagesReport> {
         let state = &**self.chunks.state();
         let head = rows::image_counters(state)?;
         let stores = plantao_node_rules::ops::members::rows::chunk_stores(state, None, PAGE_ROWS_MAX)?;

@@ -6,7 +6,7 @@
 
 use super::ChunkMaintenance;
 use crate::images::chunks::convert::HAVE_MAX;
-use crate::pipeline::Error;
+use crate::pipeline::Result;
 use plantao_node_rules::clinic::images::{ChunkHolders, CopyCounts, SITES_MIN};
 use plantao_node_rules::rows::PartId;
 use plantao_node_rules::security::computers;
@@ -30,12 +30,6 @@ struct LostFileSearch {
     from: Option<u64>,
 }
 
-impl LostFileSearch {
-    fn full_search() -> Self {
-        Self { due: Instant::now(), from: Some(0) }
-    }
-}
-
 /// Runs until the node stops, and acts only while the node is the leader.
 pub async fn maintain_repositories(maintenance: ChunkMaintenance) {
     let mut holders = ChunkHolders::default();
@@ -45,7 +39,7 @@ pub async fn maintain_repositories(maintenance: ChunkMaintenance) {
         if !maintenance.requests.consensus().is_leader() {
             searches.clear();
         } else if let Err(error) = maintain_once(&maintenance, &mut holders, &mut searches).await
-            && !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown)
+            && !error.is_transient()
         {
             warn!(%error, "the backups of computers cannot be looked after");
         }
@@ -56,7 +50,7 @@ async fn maintain_once(
     maintenance: &ChunkMaintenance,
     holders: &mut ChunkHolders,
     searches: &mut BTreeMap<ComputerId, LostFileSearch>,
-) -> Result<(), Error> {
+) -> Result<()> {
     let view = maintenance.requests.view();
     let all = computers::rows::computers(view)?;
     if all.is_empty() {
@@ -75,7 +69,7 @@ async fn maintain_once(
             maintenance.propose_as_node(Command::NoteBackupCopied(NoteBackupCopied { computer })).await?;
             continue;
         }
-        let search = searches.entry(row.id).or_insert_with(LostFileSearch::full_search);
+        let search = searches.entry(row.id).or_insert_with(|| LostFileSearch { due: Instant::now(), from: Some(0) });
         // After a restore, the files may still be on the backup copy.
         if Instant::now() >= search.due && !rows::awaits_image_restore(view)? {
             search.due = Instant::now() + SEARCH_INTERVAL;
@@ -90,16 +84,15 @@ async fn report_next_lost_files(
     row: &ComputerRow,
     first: u64,
     search: &mut LostFileSearch,
-) -> Result<(), Error> {
+) -> Result<()> {
     let from = search.from.unwrap_or(0).max(first);
     let files = computers::rows::file_arrivals(maintenance.requests.view(), row.id, from, LOST_FILES_MAX)?;
     let Some(numbers) = find_lost_files(maintenance, &files).await? else { return Ok(()) };
     let has_more = files.len() == LOST_FILES_MAX && (search.from.is_some() || !numbers.is_empty());
     if !numbers.is_empty() {
         warn!(computer = %row.id, files = numbers.len(), "no node has these files of a computer's backups");
-        maintenance
-            .propose_as_node(Command::NoteBackupLost(NoteBackupLost { computer: row.name.clone(), numbers }))
-            .await?;
+        let note = NoteBackupLost { computer: row.name.clone(), numbers };
+        maintenance.propose_as_node(Command::NoteBackupLost(note)).await?;
     }
     search.from = files.last().filter(|_| has_more).map(|last| last.number + 1);
     if has_more {
@@ -109,7 +102,7 @@ async fn report_next_lost_files(
 }
 
 /// Returns the numbers of the files with a chunk that no node has, or `None` if a possible holder does not answer.
-async fn find_lost_files(maintenance: &ChunkMaintenance, files: &[FileArrival]) -> Result<Option<Vec<u64>>, Error> {
+async fn find_lost_files(maintenance: &ChunkMaintenance, files: &[FileArrival]) -> Result<Option<Vec<u64>>> {
     // The membership is read after the files, so it includes every node that received one of them.
     let view = maintenance.requests.view();
     let status = maintenance.requests.consensus().status();

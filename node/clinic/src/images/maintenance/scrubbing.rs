@@ -34,12 +34,8 @@ pub async fn run_scrub(
     let (found, mut finding) = mpsc::channel::<(ChunkId, ChunkFault)>(FINDINGS_QUEUE_MAX);
     let reporting = async {
         while let Some((id, fault)) = finding.recv().await {
-            warn!(
-                chunk = chunk_log_field(&id),
-                fault = fault.label(),
-                code = code::BAD_CHUNKS,
-                "a bad copy was found and set aside"
-            );
+            let chunk = chunk_log_field(&id);
+            warn!(chunk, fault = fault.label(), code = code::BAD_CHUNKS, "a bad copy was found and set aside");
             // If the queue is full, repair's next comparison finds the chunk.
             let _ = findings.try_send((id, fault));
         }

@@ -4,6 +4,7 @@
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::images::ChunkHolders;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{ExpectedChunks, ExpectedPartCursor, PAGE_ROWS_MAX, PartId, PartRow, UploadState};
 use plantao_node_rules::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, View, ViewFault, rows};
 use plantao_node_store::chunks::ChunkDirectory;
@@ -41,7 +42,7 @@ pub(super) fn parts_without_receipt(
     before: ClusterTime,
     skip: &BTreeSet<PartId>,
     mut budget: MissingPartsBudget,
-) -> Result<Vec<MissingPart>, ViewFault> {
+) -> ViewResult<Vec<MissingPart>> {
     let (mut found, mut after): (_, Option<ExpectedPartCursor>) = (Vec::new(), None);
     if planted(Bug::RepairForgets) {
         return Ok(found);
@@ -92,7 +93,7 @@ pub(super) fn upload_parts_without_receipt(
     before: ClusterTime,
     skip: &mut BTreeSet<PartId>,
     budget: &mut MissingPartsBudget,
-) -> Result<Vec<MissingPart>, ViewFault> {
+) -> ViewResult<Vec<MissingPart>> {
     let mut missing = Vec::new();
     for upload in uploads.iter().copied().filter(|_| !planted(Bug::RepairForgets)) {
         let state = rows::upload(view, upload)?.map(|row| row.state);
@@ -114,7 +115,7 @@ pub(super) fn upload_parts_without_receipt(
 }
 
 /// Whether this node should hold a chunk, because a committed image that is placed here refers to it.
-pub(super) fn should_hold_chunk(view: &dyn View, node: NodeId, chunk: ChunkId) -> Result<bool, ViewFault> {
+pub(super) fn should_hold_chunk(view: &dyn View, node: NodeId, chunk: ChunkId) -> ViewResult<bool> {
     for (of, _) in rows::parts_of_chunk(view, chunk, None, PAGE_ROWS_MAX)? {
         let row = rows::upload(view, of.upload)?;
         if row.is_some_and(|row| matches!(row.state, UploadState::Committed(_)) && row.placement.contains(&node)) {
@@ -154,7 +155,7 @@ pub(super) fn lost_chunks(
     Ok(lost_chunks)
 }
 
-fn has_receipt(view: &dyn View, node: NodeId, registered: StoreIncarnation, chunk: ChunkId) -> Result<bool, ViewFault> {
+fn has_receipt(view: &dyn View, node: NodeId, registered: StoreIncarnation, chunk: ChunkId) -> ViewResult<bool> {
     for (of, _) in rows::parts_of_chunk(view, chunk, None, PAGE_ROWS_MAX)? {
         if rows::receipt(view, of, node)?.is_some_and(|receipt| receipt.incarnation == registered) {
             return Ok(true);
@@ -165,7 +166,7 @@ fn has_receipt(view: &dyn View, node: NodeId, registered: StoreIncarnation, chun
 
 /// Returns the other nodes that may have a chunk, best first: nodes with a valid receipt, then the same site, then units before
 /// off-site nodes. Returns `None` if no part refers to the chunk or it is due for deletion; it must not be fetched then.
-pub(super) fn candidate_holders(view: &dyn View, us: NodeId, chunk: ChunkId) -> Result<Option<Vec<NodeId>>, ViewFault> {
+pub(super) fn candidate_holders(view: &dyn View, us: NodeId, chunk: ChunkId) -> ViewResult<Option<Vec<NodeId>>> {
     let parts = rows::parts_of_chunk(view, chunk, None, PARTS_OF_CHUNK_MAX)?;
     if parts.is_empty() || rows::tombstone(view, chunk)?.is_some() {
         return Ok(None);

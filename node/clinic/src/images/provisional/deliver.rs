@@ -2,14 +2,12 @@
 //!
 //! If the cluster has refused the booking that a file names as its visit, the file enters without a visit.
 
-use crate::images::error::Error;
+use crate::images::error::{Error, Result};
 use crate::images::{FinishResult, Images};
 use crate::outbox::{FileParts, OutboxRequests};
 use crate::pipeline;
-use crate::pipeline::node_envelope;
 use crate::pipeline::provisional::derived_id;
 use crate::pipeline::provisional::entry::{OutboxEntry, WaitingFile};
-use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use plantao_node_base::entropy::random;
 use plantao_node_rules::clinic::images::NewImage;
@@ -37,7 +35,7 @@ pub async fn deliver_files(images: Images) {
         for waiting in OutboxRequests::new(&requests).files_to_deliver() {
             failure = images.process_waiting_file(&waiting).await.err().or(failure);
         }
-        pause = match failure.filter(|_| MajorityStatus::new(&requests).has_majority()) {
+        pause = match failure.filter(|_| requests.majority().has_majority()) {
             Some(error) => {
                 warn!(%error, code = error.code(), "a file in the outbox is not delivered yet");
                 (pause * 2).min(PAUSE_MAX)
@@ -48,25 +46,26 @@ pub async fn deliver_files(images: Images) {
 }
 
 impl Images {
-    async fn process_waiting_file(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
+    async fn process_waiting_file(&self, waiting: &Arc<QueuedEntry>) -> Result<()> {
         let requests = self.requests();
-        let entry = OutboxRequests::new(requests).with_unique_id(&waiting.entry)?;
+        let outbox = OutboxRequests::new(requests);
+        let entry = outbox.with_unique_id(&waiting.entry)?;
         let fate =
             || Ok::<_, Error>(rows::delivery_result(requests.view(), entry.origin.request)?.map(|row| row.state));
         if let (before @ (None | Some(DeliveryState::Resolved)), Some(file)) = (fate()?, entry.file())
-            && MajorityStatus::new(requests).has_majority()
+            && requests.majority().has_majority()
         {
             let verdict = self.deliver_file(&entry, FileParts::of_entry(&waiting.entry, file), file, before).await?;
-            OutboxRequests::new(requests).record_verdict(self.identity(), &entry, verdict).await?;
+            outbox.record_verdict(self.identity(), &entry, verdict).await?;
             if before.is_none() {
-                OutboxRequests::new(requests).count_delivered(&entry)?;
+                outbox.count_delivered(&entry)?;
             }
         }
         match fate()? {
-            None | Some(DeliveryState::Resolved) => OutboxRequests::new(requests).set_file_held(waiting, false).await?,
-            Some(DeliveryState::Held { .. }) => OutboxRequests::new(requests).set_file_held(waiting, true).await?,
+            None | Some(DeliveryState::Resolved) => outbox.set_file_held(waiting, false).await?,
+            Some(DeliveryState::Held { .. }) => outbox.set_file_held(waiting, true).await?,
             Some(DeliveryState::Confirmed { .. } | DeliveryState::Discarded | DeliveryState::Refused { .. }) => {
-                OutboxRequests::new(requests).remove_delivered(waiting).await?
+                outbox.remove_delivered(waiting).await?
             }
         }
         Ok(())
@@ -78,23 +77,25 @@ impl Images {
         parts: FileParts,
         file: &WaitingFile,
         before: Option<DeliveryState>,
-    ) -> Result<DeliveryVerdict, Error> {
+    ) -> Result<DeliveryVerdict> {
         let requests = self.requests();
+        let outbox = OutboxRequests::new(requests);
         let is_approved = before.is_some();
         let view = requests.view();
-        let hold = |code| Ok(OutboxRequests::new(requests).hold_as_pending(entry, code, None)?);
+        let hold = |code| Ok(outbox.hold_as_pending(entry, code, None)?);
         requests.catch_up().await?;
-        let mut image = if is_approved {
-            OutboxRequests::new(requests).with_valid_consent(&file.image)?
+        let image = if is_approved {
+            outbox.with_valid_consent(&file.image)
         } else {
-            OutboxRequests::new(requests).detach_from_rejected_booking(&file.image)?
+            outbox.detach_from_rejected_booking(&file.image)
         };
+        let mut image = image?;
         // The unit and the cluster may have used one id for different files. On approval, the unit's file gets a derived id.
         let own = ImageId::from_bytes(derived_id("beside", &[entry.origin.request.as_bytes()]));
         for id in [image.image, own] {
             image.image = id;
             let Some(row) = rows::image(view, id)? else { break };
-            match OutboxRequests::new(requests).is_same_file(&image, &row, &file.digests.sha256) {
+            match outbox.is_same_file(&image, &row, &file.digests.sha256) {
                 Ok(true) => return Ok(DeliveryVerdict::Confirmed(1)),
                 Ok(false) if is_approved && id != own => {}
                 Ok(false) => return hold(Rejection::Exists { what: ObjectKind::Image }.code()),
@@ -123,20 +124,20 @@ impl Images {
         parts: FileParts,
         file: &WaitingFile,
         image: NewImage,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let requests = self.requests();
         let entropy = &*self.shared.parts.entropy;
         let actor = entry.actor;
         let upload = rows::upload_of_image(requests.view(), image.image)?
             .unwrap_or_else(|| UploadId::from_bytes(random(entropy)));
         let command = self.open_upload_command(upload, image, &file.content).await?;
-        let intent = node_envelope(self.node(), actor, command, requests.consensus().cluster_time(), entropy);
+        let intent = requests.one_time_envelope(actor, command);
         let written = self.propose_open_upload(Ok(intent)).await?.written;
         let opened = self.progress_after_opening(upload, &written).await?;
         written.confirmed_version()?;
         let mut next = opened.map_or(0, |view| view.next);
         while next < file.chunk_count() {
-            if !MajorityStatus::new(requests).has_majority() {
+            if !requests.majority().has_majority() {
                 return Err(pipeline::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
             }
             let mut taking = self.begin_receiving(&actor, upload).await?;

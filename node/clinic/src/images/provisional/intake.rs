@@ -1,20 +1,19 @@
 //! Receives a file into the outbox, one chunk per call. The file gets the same checks as an upload.
 
 use crate::calls::Calls;
-use crate::images::error::Error;
-use crate::images::uploads::session::{ingest_error, is_photograph_sent_as_document};
+use crate::images::error::{Error, Result};
+use crate::images::uploads::session::{ingest_error, is_photograph_sent_as_document, new_chunker};
 use crate::images::uploads::thumbnails::THUMBNAIL_TIME_MAX;
-use crate::images::{Images, NewUpload, content_type};
+use crate::images::{Images, NewUpload};
 use crate::outbox::{FileParts, OutboxRequests};
 use crate::pipeline;
 use crate::pipeline::provisional::entry::WaitingFile;
-use crate::pipeline::{Caller, ImageDigests, Requests, WriteResult};
+use crate::pipeline::{Caller, ImageDigests, WriteResult};
 use bytes::Bytes;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::images::{FRAME_BYTES, NewImage, stored_bytes};
 use plantao_node_rules::{Actor, RequestId};
-use plantao_node_store::chunks::ingest::{Chunker, DeclaredImage, IngestError};
-use plantao_node_store::chunks::thumbnail::SOURCE_BYTES_MAX;
+use plantao_node_store::chunks::ingest::{Chunker, IngestError};
 use plantao_text::Phrase;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -50,7 +49,7 @@ pub(in crate::images) struct OutboxUploadsInProgress {
 
 impl OutboxUploadsInProgress {
     /// Returns a file's intake. At the limit, an idle file is evicted, and its sender must start again.
-    fn get_or_create(&self, request: RequestId) -> Result<RunningFileHash, Error> {
+    fn get_or_create(&self, request: RequestId) -> Result<RunningFileHash> {
         let mut all = self.by_request.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= INTAKES_MAX && !all.contains_key(&request) {
             let idle = all.iter().find(|(_, intake)| Arc::strong_count(intake) == 1).map(|(request, _)| *request);
@@ -67,7 +66,7 @@ impl OutboxUploadsInProgress {
 impl Images {
     /// # Errors
     /// See [`Error`].
-    pub async fn receive_into_outbox(&self, caller: &Caller, chunk: FileChunk) -> Result<OutboxUploadProgress, Error> {
+    pub async fn receive_into_outbox(&self, caller: &Caller, chunk: FileChunk) -> Result<OutboxUploadProgress> {
         let requests = self.requests().with_view_for(caller);
         if !requests.skips_leader() {
             return Ok(OutboxUploadProgress::UploadInstead);
@@ -79,30 +78,21 @@ impl Images {
         if chunk.data.is_empty() {
             return Ok(OutboxUploadProgress::Next(0));
         }
-        if let Some(written) = OutboxRequests::new(&requests).answer_for_known_file(
-            chunk.request,
-            &actor,
-            &chunk.file.image,
-            &chunk.file.content.sha256,
-        )? {
+        let NewUpload { image, content, .. } = &chunk.file;
+        let outbox = OutboxRequests::new(&requests);
+        if let Some(written) = outbox.answer_for_known_file(chunk.request, &actor, image, &content.sha256)? {
             return Ok(OutboxUploadProgress::Answered(written));
         }
         // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the parts.
         let images = self.with_requests(requests);
         let certificate = caller.leaf.serial.clone();
-        work::spawn(async move { images.store_chunk(actor, certificate, chunk).await })
-            .await
-            .map_err(|_| Error::Busy)?
+        let storing = work::spawn(async move { images.store_chunk(actor, certificate, chunk).await });
+        storing.await.map_err(|_| Error::Busy)?
     }
 
-    async fn store_chunk(
-        &self,
-        actor: Actor,
-        certificate: String,
-        chunk: FileChunk,
-    ) -> Result<OutboxUploadProgress, Error> {
+    async fn store_chunk(&self, actor: Actor, certificate: String, chunk: FileChunk) -> Result<OutboxUploadProgress> {
         let FileChunk { request, file: NewUpload { image, content, .. }, sequence, data } = chunk;
-        let requests = self.requests();
+        let outbox = OutboxRequests::new(self.requests());
         let parts = FileParts { request, unit: image.unit, bytes: image.bytes };
         let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
             .map_err(|_| pipeline::Error::Invalid { field: "file.sha256", why: Phrase("request-missing") })?;
@@ -110,26 +100,16 @@ impl Images {
         let intake = self.shared.waiting.get_or_create(request)?;
         let mut intake = intake.lock().await;
         let chunker = match intake.take().filter(|(_, declared)| *declared == sha256) {
-            _ if sequence == 0 => {
-                let declared = DeclaredImage {
-                    bytes: image.bytes,
-                    content_type: content_type(image.media_type),
-                    sha256: Some(sha256),
-                };
-                Chunker::new(declared).map_err(|error| ingest_error(error, 0))?
-            }
-            Some((chunker, _)) if sequence == OutboxRequests::new(requests).next_missing_part(&parts) => chunker,
+            _ if sequence == 0 => new_chunker(image.bytes, image.media_type, Some(sha256))?,
+            Some((chunker, _)) if sequence == outbox.next_missing_part(&parts) => chunker,
             known => {
                 *intake = known;
-                return Ok(OutboxUploadProgress::Next(if intake.is_some() {
-                    OutboxRequests::new(requests).next_missing_part(&parts)
-                } else {
-                    0
-                }));
+                let next = if intake.is_some() { outbox.next_missing_part(&parts) } else { 0 };
+                return Ok(OutboxUploadProgress::Next(next));
             }
         };
         let chunker = hash_chunk(chunker, data.clone()).await?.map_err(|error| ingest_error(error, sequence))?;
-        OutboxRequests::new(requests).write_part(&parts, sequence, &data).await?;
+        outbox.write_part(&parts, sequence, &data).await?;
         if chunker.received_bytes() < image.bytes {
             *intake = Some((chunker, sha256));
             return Ok(OutboxUploadProgress::Next(sequence + 1));
@@ -139,29 +119,30 @@ impl Images {
         let export_sha256 = whole.export_sha256.map(|digest| digest.to_vec()).unwrap_or_default();
         let found = ImageDigests { sha256: whole.sha256.to_vec(), export_sha256 };
         let mut file = WaitingFile { image, content, digests: found, thumbnail_bytes: None };
-        if let Ok(Some(small)) = timeout(THUMBNAIL_TIME_MAX, self.thumbnail_of(requests, &parts, &file)).await {
-            OutboxRequests::new(requests).write_part(&parts, file.chunk_count(), &small).await?;
+        if let Ok(Some(small)) = timeout(THUMBNAIL_TIME_MAX, self.thumbnail_of(&parts, &file)).await {
+            outbox.write_part(&parts, file.chunk_count(), &small).await?;
             file.thumbnail_bytes = u32::try_from(small.len()).ok();
         }
-        let written = OutboxRequests::new(requests).enqueue_file(request, actor, certificate, file).await?;
+        let written = outbox.enqueue_file(request, actor, certificate, file).await?;
         Ok(OutboxUploadProgress::Answered(written))
     }
 
-    async fn thumbnail_of(&self, requests: &Requests, parts: &FileParts, file: &WaitingFile) -> Option<Vec<u8>> {
-        if file.image.bytes > SOURCE_BYTES_MAX as u64
-            || !self.thumbnailer().can_decode(content_type(file.image.media_type))
-        {
+    async fn thumbnail_of(&self, parts: &FileParts, file: &WaitingFile) -> Option<Vec<u8>> {
+        if !self.makes_thumbnail(file.image.bytes, file.image.media_type) {
             return None;
         }
         let mut making = self.thumbnailer().acquire_permit().await.ok()?.spawn_process().ok()?;
         for number in 0..file.chunk_count() {
-            making.write_image_bytes(&OutboxRequests::new(requests).read_part(parts, number).await.ok()?).await.ok()?;
+            making
+                .write_image_bytes(&OutboxRequests::new(self.requests()).read_part(parts, number).await.ok()?)
+                .await
+                .ok()?;
         }
         Some(making.finish().await.ok()?.to_vec())
     }
 }
 
-fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result<(), Error> {
+fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result<()> {
     let expected = stored_bytes(image.bytes, sequence.into()).map_or(0, |stored| (stored - FRAME_BYTES) as usize);
     if data.len() != expected {
         return Err(Error::ChunkLength { sequence, bytes: data.len(), expected });
@@ -172,7 +153,7 @@ fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result<(), Error
     Ok(())
 }
 
-async fn hash_chunk(mut chunker: Chunker, data: Bytes) -> Result<Result<Chunker, IngestError>, Error> {
+async fn hash_chunk(mut chunker: Chunker, data: Bytes) -> Result<Result<Chunker, IngestError>> {
     let hashing = work::blocking(move || chunker.push(&data, |_| Ok::<_, IngestError>(())).map(|()| chunker));
     hashing.await.map_err(|_| Error::Busy)
 }

@@ -77,9 +77,7 @@ impl UploadCopies {
             return *before == entry;
         }
         self.entries.insert(position, entry);
-        if let Some(bytes) = bytes {
-            self.memory.insert(position, bytes);
-        }
+        self.memory.extend(bytes.map(|bytes| (position, bytes)));
         true
     }
 
@@ -108,10 +106,7 @@ impl UploadCopies {
 
     /// Returns the next chunk to send to a node, and marks it as in flight. Returns `None` while the node is not being fed.
     pub(super) fn next_job(&mut self, node: NodeId) -> Option<SendJob> {
-        let target = self.targets.get(&node)?;
-        if !self.is_receiving(target) {
-            return None;
-        }
+        let target = self.targets.get(&node).filter(|target| self.is_receiving(target))?;
         let wanted = |position: &u32| {
             !target.held.contains_key(position)
                 && !target.in_flight.contains(position)
@@ -126,17 +121,9 @@ impl UploadCopies {
 
     /// Returns up to `limit` chunks that the node claims to have and that are not verified yet.
     pub(super) fn chunks_to_verify(&self, node: NodeId, limit: usize) -> Vec<(u32, ChunkId)> {
-        let Some(target) = self.targets.get(&node) else { return Vec::new() };
-        if !self.is_receiving(target) {
-            return Vec::new();
-        }
-        let entries = &self.entries;
-        target
-            .unverified
-            .iter()
-            .filter_map(|position| Some((*position, entries.get(position)?.chunk)))
-            .take(limit)
-            .collect()
+        let target = self.targets.get(&node).filter(|target| self.is_receiving(target));
+        let positions = target.into_iter().flat_map(|target| &target.unverified);
+        positions.filter_map(|position| Some((*position, self.entries.get(position)?.chunk))).take(limit).collect()
     }
 
     /// Records the result of verifying a chunk that the node claimed to have.
@@ -218,14 +205,10 @@ impl UploadCopies {
 
     /// Returns the nodes that hold, or claim to hold, the chunk at `position`. This node comes first.
     pub(crate) fn holders_of(&self, position: u32) -> Vec<NodeId> {
-        let mut holders: Vec<(bool, NodeId)> = self
-            .targets
-            .iter()
-            .filter(|(_, target)| target.held.contains_key(&position) || target.unverified.contains(&position))
-            .map(|(node, target)| (!target.site.is_local, *node))
-            .collect();
-        holders.sort_unstable();
-        holders.into_iter().map(|(_, node)| node).collect()
+        let holds = |target: &TargetNode| target.held.contains_key(&position) || target.unverified.contains(&position);
+        let mut holders = Vec::from_iter(self.targets.iter().filter(|(_, target)| holds(target)));
+        holders.sort_by_key(|(_, target)| !target.site.is_local);
+        holders.into_iter().map(|(node, _)| *node).collect()
     }
 
     /// Whether every received chunk is durable on this node. If this node is not a target, any target will do.
@@ -286,11 +269,8 @@ impl UploadCopies {
             let places = || self.entries.keys().filter(|position| part_number_of(**position) == part);
             for (node, target) in &self.targets {
                 let epochs: Option<Vec<u64>> = places().map(|position| target.held.get(position).copied()).collect();
-                let (Some(incarnation), Some(gc_epoch)) =
-                    (target.incarnation, epochs.and_then(|epochs| epochs.into_iter().min()))
-                else {
-                    continue;
-                };
+                let oldest = epochs.and_then(|epochs| epochs.into_iter().min());
+                let Some((incarnation, gc_epoch)) = target.incarnation.zip(oldest) else { continue };
                 receipts.push(Receipt { upload: self.upload, part, node: *node, incarnation, digest, gc_epoch });
             }
         }
@@ -329,15 +309,8 @@ impl UploadCopies {
 
 impl TargetNode {
     fn new(site: TargetSite) -> Self {
-        Self {
-            site,
-            incarnation: None,
-            held: BTreeMap::new(),
-            unverified: BTreeSet::new(),
-            in_flight: BTreeSet::new(),
-            failing: false,
-            logged: BTreeSet::new(),
-        }
+        let (held, unverified, in_flight, logged) = Default::default();
+        Self { site, incarnation: None, held, unverified, in_flight, failing: false, logged }
     }
 }
 

@@ -11,8 +11,8 @@
 
 use super::copies::UploadCopies;
 use super::session::{UploadReceiveState, UploadSession};
-use crate::images::Images;
-use crate::images::error::Error;
+use crate::images::error::{Error, Result};
+use crate::images::{Images, PERMIT_TIMEOUT};
 use plantao_node_base::work;
 use plantao_node_rules::rows::UploadRow;
 use plantao_node_rules::{ChunkId, NodeId, UploadId};
@@ -25,8 +25,6 @@ use tokio::time::{Instant, timeout};
 
 /// Time limit for verifying the chunks of an earlier attempt.
 const RESUME_TIME_MAX: Duration = Duration::from_secs(15);
-/// How long a call waits for its turn.
-pub(super) const PERMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// When to search other nodes for chunks of the upload.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -44,7 +42,7 @@ impl Images {
         upload: UploadId,
         row: UploadRow,
         is_fresh: bool,
-    ) -> Result<Arc<UploadSession>, Error> {
+    ) -> Result<Arc<UploadSession>> {
         if let Some(session) = self.find_session(upload) {
             session.touch();
             return Ok(session);
@@ -63,7 +61,7 @@ impl Images {
         upload: UploadId,
         row: UploadRow,
         is_fresh: bool,
-    ) -> Result<Arc<UploadSession>, Error> {
+    ) -> Result<Arc<UploadSession>> {
         let requests = self.requests();
         let key = requests.key_of_owner(row.owner()).await?;
         // The same bytes must give the same chunks, also when a key rotation comes between two tries.
@@ -90,7 +88,7 @@ impl Images {
         &self,
         session: &Arc<UploadSession>,
         search: RemoteChunkSearchMode,
-    ) -> Result<OwnedMutexGuard<UploadReceiveState>, Error> {
+    ) -> Result<OwnedMutexGuard<UploadReceiveState>> {
         let (images, session) = (self.clone(), Arc::clone(session));
         let resuming = work::spawn(async move {
             let waiting = timeout(PERMIT_TIMEOUT, Arc::clone(&session.intake).lock_owned());

@@ -13,11 +13,11 @@ use super::copies::{SendJob, THUMBNAIL, TargetSite, UploadCopies};
 use crate::images::Images;
 use crate::images::chunks::convert::StoreChunkError;
 use crate::images::chunks::peers::PeerError;
-use crate::images::error::Error;
+use crate::images::error::{Error, Result};
 use bytes::Bytes;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::images::{
-    CONSENT_FORM_KIND, ChunkEntry, FRAME_BYTES, FileCategory, chunk_count, stored_bytes,
+    CONSENT_FORM_KIND, ChunkEntry, FRAME_BYTES, FileCategory, MediaType, chunk_count, stored_bytes,
 };
 use plantao_node_rules::rows::UploadRow;
 use plantao_node_rules::{ClusterId, NodeId, UploadId};
@@ -65,6 +65,15 @@ pub(crate) enum LocalFault {
     Full,
 }
 
+impl From<LocalFault> for Error {
+    fn from(fault: LocalFault) -> Self {
+        match fault {
+            LocalFault::Full => Self::Full,
+            LocalFault::NoStore => Self::NoStore,
+        }
+    }
+}
+
 /// The in-memory state of one upload.
 pub(crate) struct UploadSession {
     pub(crate) upload: UploadId,
@@ -98,25 +107,15 @@ impl UploadSession {
         declared_sha256: Option<[u8; 32]>,
         sites: BTreeMap<NodeId, TargetSite>,
         is_fresh: bool,
-    ) -> Result<Self, Error> {
-        let declared = DeclaredImage {
-            bytes: row.bytes,
-            content_type: crate::images::content_type(row.media_type),
-            sha256: declared_sha256,
-        };
-        let chunker = Chunker::new(declared).map_err(|error| ingest_error(error, 0))?;
+    ) -> Result<Self> {
+        let chunker = Some(new_chunker(row.bytes, row.media_type, declared_sha256)?);
+        let intake = UploadReceiveState { chunker, whole: None, next: 0, is_resumed: is_fresh, thumbnail: None };
         let now = Instant::now();
         Ok(Self {
             upload,
             key,
             cluster,
-            intake: Arc::new(tokio::sync::Mutex::new(UploadReceiveState {
-                chunker: Some(chunker),
-                whole: None,
-                next: 0,
-                is_resumed: is_fresh,
-                thumbnail: None,
-            })),
+            intake: Arc::new(tokio::sync::Mutex::new(intake)),
             call_number: watch::Sender::new(0),
             copies: Mutex::new(UploadCopies::new(upload, sites)),
             changes: watch::Sender::new(0),
@@ -188,18 +187,18 @@ impl UploadSession {
 
     /// Returns `true` at most once per `every`. The caller should then renew the upload's lease.
     pub(super) fn take_lease_renewal_turn(&self, every: Duration) -> bool {
-        let due = self.times().renewed.elapsed() >= every;
-        if due {
-            self.update_times(|times| times.renewed = Instant::now());
-        }
-        due
+        self.take_turn(every, |times| &mut times.renewed)
     }
 
     /// Returns `true` at most once per `every`. The caller should then look for replacement nodes.
     pub(super) fn take_node_replacement_turn(&self, every: Duration) -> bool {
-        let due = self.times().replaced.elapsed() >= every;
+        self.take_turn(every, |times| &mut times.replaced)
+    }
+
+    fn take_turn(&self, every: Duration, last_turn: fn(&mut SessionTimes) -> &mut Instant) -> bool {
+        let due = last_turn(&mut self.times()).elapsed() >= every;
         if due {
-            self.update_times(|times| times.replaced = Instant::now());
+            self.update_times(|times| *last_turn(times) = Instant::now());
         }
         due
     }
@@ -223,7 +222,7 @@ impl UploadSession {
         sequence: u32,
         data: Bytes,
         deadline: Instant,
-    ) -> Result<bool, Error> {
+    ) -> Result<bool> {
         let expected = stored_bytes(self.row.bytes, sequence.into()).map_or(0, |stored| stored - FRAME_BYTES);
         // At most 1 MiB.
         let expected = usize::try_from(expected).unwrap_or(CHUNK_PLAINTEXT_BYTES_MAX);
@@ -243,22 +242,16 @@ impl UploadSession {
             let sealing = move || encrypt_chunk(cluster, owner, &key, &data).id;
             let id = work::blocking(sealing).await.map_err(|_| Error::Busy)?;
             let known = self.with_copies(|copies| copies.chunk_entry(sequence));
-            return if known.is_some_and(|entry| entry.chunk == id) {
-                Ok(true)
-            } else {
-                Err(Error::ChunkDiffers { sequence })
-            };
+            let is_same = known.is_some_and(|entry| entry.chunk == id);
+            return if is_same { Ok(true) } else { Err(Error::ChunkDiffers { sequence }) };
         }
         if self.local_fault() == Some(LocalFault::Full) {
             return Err(Error::Full);
         }
         if !self.wait_until(deadline, UploadCopies::has_buffer_room).await {
-            return match self.local_fault() {
-                Some(LocalFault::Full) => Err(Error::Full),
-                Some(LocalFault::NoStore) => Err(Error::NoStore),
-                // The other nodes are slow to accept the buffered chunks. The client sends this chunk again in a later call.
-                None => Ok(false),
-            };
+            // Without a fault, the other nodes are slow to accept the buffered chunks. The client sends this chunk again in a later
+            // call.
+            return self.local_fault().map_or(Ok(false), |fault| Err(fault.into()));
         }
         let encrypts = true;
         let sealed = self.hash_and_encrypt(intake, sequence, data, encrypts).await?.ok_or(Error::Busy)?;
@@ -272,7 +265,7 @@ impl UploadSession {
         intake: &mut UploadReceiveState,
         sealed: EncryptedChunk,
         plaintext: Bytes,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         let sequence = intake.next;
         let encrypts = false;
         self.hash_and_encrypt(intake, sequence, plaintext, encrypts).await?;
@@ -287,7 +280,7 @@ impl UploadSession {
         sequence: u32,
         data: Bytes,
         encrypts: bool,
-    ) -> Result<Option<EncryptedChunk>, Error> {
+    ) -> Result<Option<EncryptedChunk>> {
         let mut chunker = intake.chunker.take().ok_or(Error::ChunkDiffers { sequence })?;
         let cluster = self.cluster;
         let owner = self.row.owner();
@@ -348,6 +341,11 @@ pub(crate) fn is_photograph_sent_as_document(category: FileCategory, kind: &str,
     category == FileCategory::Documents && !KINDS_OF_PHOTOGRAPHED_FORMS.contains(&kind) && is_picture
 }
 
+pub(crate) fn new_chunker(bytes: u64, media_type: MediaType, sha256: Option<[u8; 32]>) -> Result<Chunker> {
+    let content_type = crate::images::content_type(media_type);
+    Chunker::new(DeclaredImage { bytes, content_type, sha256 }).map_err(|error| ingest_error(error, 0))
+}
+
 /// Converts an ingest error into the error for the sender of chunk `sequence`.
 pub(crate) fn ingest_error(error: IngestError, sequence: u32) -> Error {
     match error {
@@ -384,8 +382,7 @@ async fn send_chunks_to(session: Arc<UploadSession>, images: Images, node: NodeI
     let mut pause = PAUSE_MIN;
     let mut not_before = Instant::now();
     loop {
-        let is_placed = session.with_copies(|copies| copies.target_nodes().contains(&node));
-        if !is_placed {
+        if !session.with_copies(|copies| copies.target_nodes().contains(&node)) {
             return;
         }
         if Instant::now() >= not_before {
@@ -394,7 +391,7 @@ async fn send_chunks_to(session: Arc<UploadSession>, images: Images, node: NodeI
                 && let Some(job) = session.take_send_job(node)
             {
                 let (session, images) = (Arc::clone(&session), images.clone());
-                in_flight.spawn(async move { send_chunk(&session, &images, node, is_local, job).await });
+                in_flight.spawn(async move { send_chunk(&session, &images, node, job).await });
             }
         }
         tokio::select! {
@@ -453,13 +450,7 @@ async fn verify_claimed_chunks(session: &Arc<UploadSession>, images: &Images, no
     }
 }
 
-async fn send_chunk(
-    session: &Arc<UploadSession>,
-    images: &Images,
-    node: NodeId,
-    is_local: bool,
-    job: SendJob,
-) -> SendResult {
+async fn send_chunk(session: &Arc<UploadSession>, images: &Images, node: NodeId, job: SendJob) -> SendResult {
     let SendJob { position, id, bytes } = job;
     let bytes = match bytes {
         Some(bytes) => bytes,
@@ -473,7 +464,7 @@ async fn send_chunk(
         }
     };
     let upload_position = (position != THUMBNAIL).then_some((session.upload, position));
-    if is_local {
+    if node == images.node() {
         return match images.chunks().put(id, bytes, upload_position).await {
             Ok(receipt) => SendResult::Stored(position, receipt),
             Err(StoreChunkError::Put(PutError::Full { .. })) => SendResult::Failed(position, Some(LocalFault::Full)),

@@ -9,7 +9,7 @@
 //! the log rejects the intent, no row refers to the chunks, and garbage collection removes them as orphans.
 
 use super::steps::{ChunkSendPermit, IntentOutcome, NewUpload, UploadProgress};
-use crate::images::error::Error;
+use crate::images::error::Result;
 use crate::images::{Files, Images};
 use crate::pipeline;
 use crate::pipeline::{Caller, RequestHeader, WriteResult};
@@ -23,7 +23,7 @@ pub struct ProposedUploadOpening {
     images: Images,
     upload: UploadId,
     /// The task that proposes the intent. It continues if the client disconnects.
-    writing: work::TaskHandle<Result<WriteResult, Error>>,
+    writing: work::TaskHandle<Result<WriteResult>>,
 }
 
 impl ProposedUploadOpening {
@@ -31,7 +31,7 @@ impl ProposedUploadOpening {
     ///
     /// # Errors
     /// As [`Images::begin`].
-    pub async fn wait_for_outcome(self) -> Result<(WriteResult, Option<UploadProgress>), Error> {
+    pub async fn wait_for_outcome(self) -> Result<(WriteResult, Option<UploadProgress>)> {
         let written = self.writing.await.map_err(|_| pipeline::Error::Unknown)??;
         let view = self.images.progress_after_opening(self.upload, &written).await?;
         Ok((written, view))

@@ -7,7 +7,7 @@ use super::copies::{TargetSite, UploadCopies};
 use super::session::UploadSession;
 use crate::images::Images;
 use crate::images::chunks::placement;
-use crate::images::error::Error;
+use crate::images::error::Result;
 use crate::pipeline::WriteResult;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::images::{ChunkHolders, PutReceipts, RePlace, SITES_MIN};
@@ -25,18 +25,13 @@ const REPLACE_AFTER_COMMIT_INTERVAL: Duration = Duration::from_secs(30);
 const AFTER_COMMIT_TIME_MAX: Duration = Duration::from_secs(15 * 60);
 
 impl Images {
-    pub(super) fn target_sites(&self, placement: &[NodeId]) -> Result<BTreeMap<NodeId, TargetSite>, Error> {
+    pub(super) fn target_sites(&self, placement: &[NodeId]) -> Result<BTreeMap<NodeId, TargetSite>> {
         let holders = ChunkHolders::read(&**self.requests().state())?;
         let site = |node: &NodeId| {
             let holder = holders.by_node.get(node)?;
             let is_local = *node == self.node();
-            let site = TargetSite {
-                name: holder.site.clone(),
-                is_off_site: holder.off_site,
-                is_local,
-                is_capped: !is_local && self.peers().bandwidth().is_capped(*node),
-            };
-            Some((*node, site))
+            let is_capped = !is_local && self.peers().bandwidth().is_capped(*node);
+            Some((*node, TargetSite { name: holder.site.clone(), is_off_site: holder.off_site, is_local, is_capped }))
         };
         Ok(placement.iter().filter_map(site).collect())
     }

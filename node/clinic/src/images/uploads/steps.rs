@@ -11,20 +11,18 @@
 //! receipt is too old".
 
 use super::copies::UploadCopies;
-use super::resume::{PERMIT_TIMEOUT, RemoteChunkSearchMode};
-use super::session::{LocalFault, UploadReceiveState, UploadSession};
+use super::resume::RemoteChunkSearchMode;
+use super::session::{UploadReceiveState, UploadSession};
 use super::sites::replicate_remaining;
 use super::thumbnails::wait_for_thumbnail;
 use crate::calls::Calls;
 use crate::drafts::search_tokens::SearchTokens;
 use crate::images::chunks::placement;
-use crate::images::error::Error;
-use crate::images::{Files, Images};
-use crate::metrics;
-use crate::pipeline;
-use crate::pipeline::{
-    Caller, ImageContent, ImageDigests, ReadPosition, RequestHeader, WriteResult, node_envelope, propose_as_node,
-};
+use crate::images::error::{Error, Result};
+use crate::images::{Files, Images, wait_for_permit};
+use crate::pipeline::write::rejection_as_outcome;
+use crate::pipeline::{Caller, ImageContent, ImageDigests, ReadPosition, RequestHeader, WriteResult, propose_as_node};
+use crate::{metrics, pipeline};
 use bytes::Bytes;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::Action;
@@ -122,7 +120,7 @@ impl ChunkSendPermit {
     ///
     /// # Errors
     /// See [`Error`]. After an error about the file's content, the call is over.
-    pub async fn receive_chunk(&mut self, sequence: u32, data: Bytes) -> Result<bool, Error> {
+    pub async fn receive_chunk(&mut self, sequence: u32, data: Bytes) -> Result<bool> {
         let Some(mut intake) = self.intake.take() else { return Err(Error::Superseded) };
         let images = self.images.clone();
         let session = Arc::clone(&self.session);
@@ -169,12 +167,11 @@ impl ChunkSendPermit {
     ///
     /// # Errors
     /// This node's directory failed to store the chunks.
-    pub async fn wait_until_durable(self) -> Result<UploadProgress, Error> {
+    pub async fn wait_until_durable(self) -> Result<UploadProgress> {
         let deadline = Instant::now() + DURABILITY_TIMEOUT;
         let durable = self.session.wait_until(deadline, UploadCopies::is_durable_here).await;
         match self.session.local_fault().filter(|_| !durable) {
-            Some(LocalFault::Full) => Err(Error::Full),
-            Some(LocalFault::NoStore) => Err(Error::NoStore),
+            Some(fault) => Err(fault.into()),
             None => Ok(progress_of(&self.session, self.intake.map_or(0, |intake| intake.next))),
         }
     }
@@ -185,16 +182,6 @@ pub(crate) struct IntentOutcome {
     pub(crate) written: WriteResult,
     /// The nodes that were chosen instead of those in the intent.
     pub(super) moved_to: Option<Vec<NodeId>>,
-}
-
-/// Turns a rejection that a linearizable read has found, without a log entry, into an ordinary outcome.
-fn rejection_as_outcome(written: Result<WriteResult, Error>) -> Result<WriteResult, Error> {
-    match written {
-        Err(Error::Request(pipeline::Error::Rejected(rejection, index))) => {
-            Ok(WriteResult::new(Outcome::Rejected(rejection), index))
-        }
-        written => written,
-    }
 }
 
 fn progress_of(session: &UploadSession, next: u32) -> UploadProgress {
@@ -238,7 +225,7 @@ impl Images {
         header: RequestHeader,
         request_bytes: &[u8],
         begin: NewUpload,
-    ) -> Result<(WriteResult, Option<UploadProgress>), Error> {
+    ) -> Result<(WriteResult, Option<UploadProgress>)> {
         let upload = begin.upload;
         let intent = self.build_open_upload_envelope(caller, header, request_bytes, begin).await;
         let IntentOutcome { written, .. } = self.propose_open_upload(intent).await?;
@@ -253,17 +240,12 @@ impl Images {
         header: RequestHeader,
         request_bytes: &[u8],
         begin: NewUpload,
-    ) -> Result<Envelope, Error> {
+    ) -> Result<Envelope> {
         let actor = Calls::new(self.requests()).identify_caller(caller).await?;
         let command = self.open_upload_command(begin.upload, begin.image, &begin.content).await?;
         let request_bytes = caller.tagged_bytes(request_bytes);
-        Ok(Files::new(self.requests()).request_envelope(
-            actor,
-            header,
-            "BeginUpload",
-            &request_bytes,
-            command.wrap_if_import_write(caller.import),
-        )?)
+        let command = command.wrap_if_import_write(caller.import);
+        Ok(Files::new(self.requests()).request_envelope(actor, header, "BeginUpload", &request_bytes, command)?)
     }
 
     pub(crate) async fn open_upload_command(
@@ -271,7 +253,7 @@ impl Images {
         upload: UploadId,
         mut image: NewImage,
         content: &ImageContent,
-    ) -> Result<Command, Error> {
+    ) -> Result<Command> {
         let key = self.requests().key_of_owner(image.owner()).await?;
         image.content = self.requests().encrypt_image_metadata(&key, image.owner(), image.image, content);
         image.tokens = SearchTokens::new(self.requests()).document_tokens(content.document())?;
@@ -280,7 +262,7 @@ impl Images {
     }
 
     /// The nodes for an image, by the rows of this node.
-    fn choose_nodes(&self, image: ImageId) -> Result<Vec<NodeId>, Error> {
+    fn choose_nodes(&self, image: ImageId) -> Result<Vec<NodeId>> {
         let unreachable = |node: &NodeId| *node != self.node() && !self.peers().is_reachable(*node);
         let mut placement =
             placement::choose_nodes_including(&**self.requests().state(), image, self.node(), unreachable)?;
@@ -293,24 +275,22 @@ impl Images {
 
     /// Proposes the intent, unless building it failed. If the log rejects its placement, this node applies the log up to that
     /// entry and chooses again.
-    pub(crate) async fn propose_open_upload(&self, intent: Result<Envelope, Error>) -> Result<IntentOutcome, Error> {
+    pub(crate) async fn propose_open_upload(&self, intent: Result<Envelope>) -> Result<IntentOutcome> {
+        let requests = self.requests();
         let intent = match intent {
             Ok(intent) => intent,
-            Err(Error::Request(pipeline::Error::Erased)) => {
-                let refusal = Rejection::PatientErased;
-                let index = self.requests().consensus().applied_progress().index;
-                return Ok(IntentOutcome {
-                    written: WriteResult::new(Outcome::Rejected(refusal), index),
-                    moved_to: None,
-                });
+            Err(error) => {
+                let written = match error {
+                    Error::Request(pipeline::Error::Erased) => Err(requests.rejected(Rejection::PatientErased)),
+                    Error::Request(error) => Err(error),
+                    other => return Err(other),
+                };
+                return Ok(IntentOutcome { written: rejection_as_outcome(written)?, moved_to: None });
             }
-            Err(error) => return Ok(IntentOutcome { written: rejection_as_outcome(Err(error))?, moved_to: None }),
         };
         let actor = intent.actor;
         let mut command = intent.command.clone();
-        let requests = self.requests();
-        let mut written =
-            rejection_as_outcome(Files::new(requests).propose_request(intent).await.map_err(Error::from))?;
+        let mut written = rejection_as_outcome(Files::new(requests).propose_request(intent).await)?;
         let mut moved_to = None;
         for _ in 0..PLACEMENT_RETRIES_MAX {
             let Command::OpenUpload(OpenUpload { image, placement, .. }) = command.inner_mut() else { break };
@@ -321,13 +301,11 @@ impl Images {
             *placement = self.choose_nodes(image.image)?;
             let chosen = placement.clone();
             // The client's request id keeps its rejection. A new request is harmless, because an upload opens only once.
-            let now = requests.consensus().cluster_time();
-            let entropy = &*self.shared.parts.entropy;
-            let request = node_envelope(self.node(), actor, command.clone(), now, entropy);
+            let request = requests.one_time_envelope(actor, command.clone());
             if placement::is_placement_rejected(&Files::new(requests).dry_run(&request)?.outcome) {
                 break;
             }
-            written = rejection_as_outcome(requests.propose(request).await.map_err(Error::from))?;
+            written = rejection_as_outcome(requests.propose(request).await)?;
             moved_to = Some(chosen);
         }
         Ok(IntentOutcome { written, moved_to })
@@ -338,7 +316,7 @@ impl Images {
         &self,
         upload: UploadId,
         written: &WriteResult,
-    ) -> Result<Option<UploadProgress>, Error> {
+    ) -> Result<Option<UploadProgress>> {
         let Outcome::Confirmed { changed, .. } = written.outcome else { return Ok(None) };
         self.requests().wait_applied(written.index).await?;
         let row = self.upload_row(upload).await?;
@@ -356,7 +334,7 @@ impl Images {
     ///
     /// # Errors
     /// The upload is unknown, or the caller may not send it.
-    pub async fn upload_status(&self, actor: &Actor, upload: UploadId) -> Result<UploadProgress, Error> {
+    pub async fn upload_status(&self, actor: &Actor, upload: UploadId) -> Result<UploadProgress> {
         let row = self.authorized_upload(actor, upload, Action::Create).await?;
         if row.state != UploadState::Open {
             return Ok(progress_of_ended_upload(upload, &row));
@@ -371,13 +349,12 @@ impl Images {
     ///
     /// # Errors
     /// The upload is unknown or not open, the caller may not send it, or too many uploads are in progress.
-    pub async fn begin_receiving(&self, actor: &Actor, upload: UploadId) -> Result<ChunkSendPermit, Error> {
+    pub async fn begin_receiving(&self, actor: &Actor, upload: UploadId) -> Result<ChunkSendPermit> {
         let row = self.authorized_upload(actor, upload, Action::Create).await?;
         if row.state != UploadState::Open {
             return Err(Error::Refused(Rejection::UploadClosed));
         }
-        let waiting = Arc::clone(self.upload_permits()).acquire_owned();
-        let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
+        let permit = wait_for_permit(self.upload_permits()).await?;
         let is_fresh = false;
         let session = self.get_or_create_session(upload, row, is_fresh).await?;
         session.call_number.send_modify(|turn| *turn += 1);
@@ -408,7 +385,7 @@ impl Images {
         upload: UploadId,
         sha256: [u8; 32],
         bytes: u64,
-    ) -> Result<FinishResult, Error> {
+    ) -> Result<FinishResult> {
         let row = self.authorized_upload(&actor, upload, Action::Commit).await?;
         if bytes != row.bytes {
             return Err(Error::SizeMismatch { said: bytes, declared: row.bytes });
@@ -417,7 +394,7 @@ impl Images {
             UploadState::Closed => return Ok(FinishResult::Rejected(Rejection::UploadClosed)),
             UploadState::Committed(_) => {
                 let outcome = Outcome::Confirmed { version: 1, changed: false, node: None };
-                let written = WriteResult::new(outcome, self.requests().consensus().applied_progress().index);
+                let written = WriteResult::new(outcome, self.requests().applied_index());
                 return self.committed_upload_result(row.image, written, Some(sha256)).await;
             }
             UploadState::Open => {}
@@ -477,7 +454,7 @@ impl Images {
         header: RequestHeader,
         request_bytes: &[u8],
         upload: UploadId,
-    ) -> Result<WriteResult, Error> {
+    ) -> Result<WriteResult> {
         let requests = self.requests();
         let actor = Calls::new(requests).identify_caller(caller).await?;
         let command = Command::AbandonUpload(AbandonUpload { upload });
@@ -492,14 +469,14 @@ impl Images {
     }
 
     /// Returns an upload's row, after checking that the actor may perform `action` on it.
-    async fn authorized_upload(&self, actor: &Actor, upload: UploadId, action: Action) -> Result<UploadRow, Error> {
+    async fn authorized_upload(&self, actor: &Actor, upload: UploadId, action: Action) -> Result<UploadRow> {
         let row = self.upload_row(upload).await?;
         Files::new(self.requests()).authorize_upload(actor, action, &row).await?;
         Ok(row)
     }
 
     /// Reads an upload's row locally. If the row is missing, reads it again at the leader's read index.
-    async fn upload_row(&self, upload: UploadId) -> Result<UploadRow, Error> {
+    async fn upload_row(&self, upload: UploadId) -> Result<UploadRow> {
         if let Some(row) = rows::upload(&**self.requests().state(), upload)? {
             return Ok(row);
         }
@@ -508,7 +485,7 @@ impl Images {
     }
 
     /// Proposes as this node, in its own name.
-    pub(crate) async fn propose_as_node(&self, command: Command) -> Result<WriteResult, Error> {
+    pub(crate) async fn propose_as_node(&self, command: Command) -> Result<WriteResult> {
         Ok(propose_as_node(self.requests(), self.identity(), command).await?)
     }
 
@@ -517,7 +494,7 @@ impl Images {
         id: ImageId,
         written: WriteResult,
         sha256: Option<[u8; 32]>,
-    ) -> Result<FinishResult, Error> {
+    ) -> Result<FinishResult> {
         let requests = self.requests();
         let row = rows::image(&**requests.state(), id)?.ok_or(pipeline::Error::NotFound(ObjectKind::Image))?;
         if row.withdrawal.is_some() {
@@ -559,7 +536,7 @@ impl Images {
         session: &Arc<UploadSession>,
         actor: Actor,
         digests: plantao_node_rules::command::Sealed,
-    ) -> Result<WriteResult, Error> {
+    ) -> Result<WriteResult> {
         let upload = session.upload;
         let (parts, receipts) = session.with_copies(|copies| (copies.manifest_parts(), copies.receipts()));
         let chunks: usize = parts.iter().map(|part| part.chunks.len()).sum();

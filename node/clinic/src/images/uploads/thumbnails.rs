@@ -5,6 +5,7 @@ use super::copies::THUMBNAIL;
 use super::session::{UploadReceiveState, UploadSession};
 use crate::images::{Images, content_type};
 use plantao_node_base::work;
+use plantao_node_rules::clinic::images::MediaType;
 use plantao_node_store::chunks::thumbnail::SOURCE_BYTES_MAX;
 use plantao_node_store::crypto::{EncryptedChunk, decrypt_chunk, encrypt_chunk};
 use std::sync::Arc;
@@ -16,12 +17,15 @@ use tokio::time::{Instant, timeout};
 pub(crate) const THUMBNAIL_TIME_MAX: Duration = Duration::from_secs(8);
 
 impl Images {
+    pub(crate) fn makes_thumbnail(&self, bytes: u64, media_type: MediaType) -> bool {
+        bytes <= SOURCE_BYTES_MAX as u64 && self.thumbnailer().can_decode(content_type(media_type))
+    }
+
     /// Starts making the thumbnail once the whole image has arrived.
     pub(super) fn start_thumbnail(&self, session: &Arc<UploadSession>, intake: &mut UploadReceiveState) {
-        let thumbnail = session.row.bytes <= SOURCE_BYTES_MAX as u64;
-        let decodes = self.thumbnailer().can_decode(content_type(session.row.media_type));
+        let is_wanted = self.makes_thumbnail(session.row.bytes, session.row.media_type);
         let is_there = session.with_copies(|copies| copies.chunk_entry(THUMBNAIL).is_some());
-        if intake.whole.is_some() && intake.thumbnail.is_none() && thumbnail && decodes && !is_there {
+        if intake.whole.is_some() && intake.thumbnail.is_none() && is_wanted && !is_there {
             let (images, session) = (self.clone(), Arc::clone(session));
             intake.thumbnail = Some(work::spawn(async move {
                 if let Ok(Some(sealed)) = timeout(THUMBNAIL_TIME_MAX, make_thumbnail(&images, &session)).await

@@ -1,8 +1,8 @@
 //! Reads one consent, or a page of a patient's consents.
 
 use super::Consents;
-use crate::pipeline::Error;
 use crate::pipeline::read::page_across_registrations;
+use crate::pipeline::{Error, Result};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -14,11 +14,7 @@ impl Consents<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn read_consent(
-        &self,
-        actor: &Actor,
-        id: ConsentId,
-    ) -> Result<(rows::ConsentRow, Vec<u8>), Error> {
+    pub(crate) async fn read_consent(&self, actor: &Actor, id: ConsentId) -> Result<(rows::ConsentRow, Vec<u8>)> {
         let row = rows::consent(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
         self.authorize_read(actor, Module::Consents, unit, Object::Consent(id), patient).await?;
@@ -40,7 +36,7 @@ impl Consents<'_> {
         to_revoke: bool,
         after: Option<ConsentId>,
         limit: usize,
-    ) -> Result<Vec<(ConsentId, rows::ConsentRow)>, Error> {
+    ) -> Result<Vec<(ConsentId, rows::ConsentRow)>> {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         if to_revoke && clinic::consents::may_record_revocation(self.view(), actor)? {
             self.authorize_read(actor, Module::Patients, unit, Object::Patient(patient), Some(patient)).await?;

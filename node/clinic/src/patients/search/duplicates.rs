@@ -5,12 +5,12 @@
 //! duplicate holds. A program gets the warning about a duplicate only if it may access that patient.
 
 use crate::patients::PatientRegistry;
-use crate::pipeline::Error;
 use crate::pipeline::index::criterion::Criterion;
 use crate::pipeline::index::table::PatientSearchTable;
 use crate::pipeline::read::readable_registrations;
+use crate::pipeline::{Error, Result};
 use plantao_node_base::work;
-use plantao_node_rules::clinic::audit::{Module, Object};
+use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::clinic::patients::distinct_registrations;
 use plantao_node_rules::{Actor, PatientId, rows};
@@ -37,8 +37,8 @@ impl PatientRegistry<'_> {
         actor: &Actor,
         of: Option<PatientId>,
         skip: usize,
-    ) -> Result<(Vec<DuplicatePair>, bool), Error> {
-        self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
+    ) -> Result<(Vec<DuplicatePair>, bool)> {
+        self.authorize_list(actor, Module::Patients, None).await?;
         let _permit = self.acquire_permit()?;
         let all = match of {
             Some(patient) => self.duplicate_pairs_of(patient).await?,
@@ -49,7 +49,7 @@ impl PatientRegistry<'_> {
     }
 
     /// Returns a patient's pairs, undecided pairs first. The patient is the first of each pair.
-    pub(crate) async fn duplicate_pairs_of(&self, patient: PatientId) -> Result<Vec<DuplicatePair>, Error> {
+    pub(crate) async fn duplicate_pairs_of(&self, patient: PatientId) -> Result<Vec<DuplicatePair>> {
         let (mut criteria, mut pairs) = (Vec::new(), BTreeSet::new());
         for id in readable_registrations(self.view(), patient)? {
             criteria.extend(self.packed_search_fields_of(id)?.map(Criterion::ProbableDuplicate));
@@ -62,7 +62,7 @@ impl PatientRegistry<'_> {
     }
 
     /// Sorts all patients by their keys, and compares those who share one.
-    async fn undecided_pairs(&self, count_max: usize) -> Result<Vec<DuplicatePair>, Error> {
+    async fn undecided_pairs(&self, count_max: usize) -> Result<Vec<DuplicatePair>> {
         let (mut keys, mut pairs, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
         for from in (0..self.with_ready_table(PatientSearchTable::capacity).await?).step_by(SLOTS_PER_LOCK) {
             keys.extend(self.with_ready_table(move |table| duplicate_match_keys_from(table, from)).await?);
@@ -84,7 +84,7 @@ impl PatientRegistry<'_> {
     }
 
     /// Looks up two similar registrations in the rows. Returns `None` if they are already merged, or cannot be merged.
-    fn resolve_pair(&self, one: PatientId, other: PatientId) -> Result<Option<DuplicatePair>, Error> {
+    fn resolve_pair(&self, one: PatientId, other: PatientId) -> Result<Option<DuplicatePair>> {
         let view = self.view();
         let (ours, theirs) = (rows::merged_registrations(view, one)?, rows::merged_registrations(view, other)?);
         let ids = [ours.first().copied().unwrap_or(one), theirs.first().copied().unwrap_or(other)];
@@ -98,7 +98,7 @@ impl PatientRegistry<'_> {
         Ok(Some(DuplicatePair { is_told_apart: distinct_registrations(view, ids[0])?.contains(&ids[1]), ids }))
     }
 
-    fn any_has_cpf(&self, registrations: &[PatientId]) -> Result<bool, Error> {
+    fn any_has_cpf(&self, registrations: &[PatientId]) -> Result<bool> {
         let all = registrations.iter().map(|id| self.packed_search_fields_of(*id)).collect::<Result<Vec<_>, _>>()?;
         Ok(all.iter().flatten().any(|traits| traits.fields().has_cpf))
     }

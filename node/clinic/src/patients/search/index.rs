@@ -13,7 +13,7 @@ use crate::patients::PatientRegistry;
 use crate::pipeline::index::IndexState;
 use crate::pipeline::index::criterion::{Criterion, PackedSearchFields};
 use crate::pipeline::index::table::PatientSearchTable;
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Error, Requests, Result};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::rows::AuditStart;
@@ -32,7 +32,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl IndexState {
     /// Does one step of indexing. Returns `true` if nothing was left to do up to this log index.
-    fn index_next_batch(&mut self, requests: &Requests, index: u64) -> Result<bool, Error> {
+    fn index_next_batch(&mut self, requests: &Requests, index: u64) -> Result<bool> {
         let view = requests.view();
         if self.changed.is_empty() {
             // The rows that the listing reads are at least as new as `index`.
@@ -70,7 +70,7 @@ impl IndexState {
 
 impl PatientRegistry<'_> {
     /// Returns a patient's traits, or `None` for a patient whom no search may find.
-    pub(crate) fn packed_search_fields_of(&self, id: PatientId) -> Result<Option<PackedSearchFields>, Error> {
+    pub(crate) fn packed_search_fields_of(&self, id: PatientId) -> Result<Option<PackedSearchFields>> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|row| row.withdrawn_at.is_none()) else {
             return Ok(None);
         };
@@ -83,23 +83,18 @@ impl PatientRegistry<'_> {
     /// Updates the table to this node's applied index, and then reads it. Other searches can run between the steps.
     async fn with_table<T: Send + 'static>(
         &self,
-        read: impl FnOnce(&PatientSearchTable) -> T + Send + 'static,
-    ) -> Result<T, Error> {
-        if self.keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
+        mut read: impl FnOnce(&PatientSearchTable) -> T + Send + 'static,
+    ) -> Result<T> {
+        self.require_root_key()?;
         self.shared.index.load_started_at();
-        let index = self.consensus().applied_progress().index;
-        let mut read = read;
+        let index = self.applied_index();
+
         let result = loop {
             let mut state = Arc::clone(&self.shared.index.state).lock_owned().await;
             let requests = self.without_forecast();
             let stepping = work::blocking(move || {
-                Ok::<_, Error>(if state.index_next_batch(&requests, index)? {
-                    Ok(read(&state.table))
-                } else {
-                    Err(read)
-                })
+                let is_current = state.index_next_batch(&requests, index)?;
+                Ok::<_, Error>(if is_current { Ok(read(&state.table)) } else { Err(read) })
             });
             match stepping.await.unwrap_or(Err(Error::Damaged)) {
                 Ok(Err(unused)) => read = unused,
@@ -112,7 +107,7 @@ impl PatientRegistry<'_> {
     }
 
     /// Returns up to `limit` patients who match the criterion, as this handle sees them.
-    pub(crate) async fn find_matching(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>, Error> {
+    pub(crate) async fn find_matching(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>> {
         let provisional = self.provisional_patients();
         let mut matching = Vec::new();
         for id in &provisional {
@@ -121,9 +116,8 @@ impl PatientRegistry<'_> {
         }
         self.with_ready_table(move |table| {
             let filter = criterion.term_filter();
-            let decided = table
-                .patients_passing(&filter)
-                .filter(|(id, traits)| criterion.matches(traits) && !provisional.contains(id));
+            let passing = table.patients_passing(&filter);
+            let decided = passing.filter(|(id, traits)| criterion.matches(traits) && !provisional.contains(id));
             matching.into_iter().chain(decided.map(|(id, _)| id)).take(limit).collect()
         })
         .await
@@ -133,7 +127,7 @@ impl PatientRegistry<'_> {
     pub(super) async fn with_ready_table<T: Send + 'static>(
         &self,
         read: impl FnOnce(&PatientSearchTable) -> T + Send + 'static,
-    ) -> Result<T, Error> {
+    ) -> Result<T> {
         let searching = self.with_table(read);
         match self.shared.index.search_wait_deadline() {
             Some(deadline) => timeout_at(deadline, searching).await.unwrap_or(Err(Error::Indexing)),
@@ -153,7 +147,7 @@ impl PatientRegistry<'_> {
 pub async fn index_patients(requests: Requests) {
     let (mut indexed, mut has_warned) = (None, false);
     loop {
-        let index = requests.consensus().applied_progress().index;
+        let index = requests.applied_index();
         if indexed != Some(index) {
             match PatientRegistry::new(&requests).with_table(|_| ()).await {
                 Ok(()) => (indexed, has_warned) = (Some(index), false),

@@ -3,9 +3,9 @@
 
 use super::index::STEP_ITEMS;
 use crate::patients::PatientRegistry;
-use crate::pipeline::Error;
 use crate::pipeline::index::criterion::PackedSearchFields;
 use crate::pipeline::index::table::SearchFieldsWithTerms;
+use crate::pipeline::{Error, Result};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{MemView, PatientId, rows};
@@ -15,15 +15,10 @@ const ROWS_OF_PATIENT: usize = 3;
 
 impl PatientRegistry<'_> {
     /// `ids` must be sorted.
-    pub(super) fn search_fields_of_patients(
-        &self,
-        ids: &[PatientId],
-    ) -> Result<Vec<Option<SearchFieldsWithTerms>>, Error> {
+    pub(super) fn search_fields_of_patients(&self, ids: &[PatientId]) -> Result<Vec<Option<SearchFieldsWithTerms>>> {
         if ids.len() <= STEP_ITEMS || plantao_net::system::work::is_blocking_work_inline() {
-            return ids
-                .iter()
-                .map(|id| Ok(self.packed_search_fields_of(*id)?.map(SearchFieldsWithTerms::from)))
-                .collect();
+            let with_terms = |id: &PatientId| Ok(self.packed_search_fields_of(*id)?.map(SearchFieldsWithTerms::from));
+            return ids.iter().map(with_terms).collect();
         }
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         std::thread::scope(|scope| {
@@ -36,7 +31,7 @@ impl PatientRegistry<'_> {
         })
     }
 
-    fn search_fields_of_id_range(&self, ids: &[PatientId]) -> Result<Vec<Option<SearchFieldsWithTerms>>, Error> {
+    fn search_fields_of_id_range(&self, ids: &[PatientId]) -> Result<Vec<Option<SearchFieldsWithTerms>>> {
         let (Some(&first), Some(&last)) = (ids.first(), ids.last()) else { return Ok(Vec::new()) };
         let mut scanned = Vec::new();
         for [from, to] in [
@@ -62,11 +57,7 @@ impl PatientRegistry<'_> {
         let version = rows::patient_version(scanned, id, head.version).ok()??;
         let wrapped = rows::data_key(scanned, KeyOwner::Patient(id)).ok()?.filter(|key| !key.is_erased())?;
         let key = self.keyring().uncached_data_key(KeyOwner::Patient(id), &wrapped).ok()?;
-        Some(PackedSearchFields::from_demographics(
-            &self
-                .decrypt_demographics_with(&key, id, head.version, &version.content)
-                .ok()?
-                .with_name_suffix(head.version),
-        ))
+        let who = self.decrypt_demographics_with(&key, id, head.version, &version.content).ok()?;
+        Some(PackedSearchFields::from_demographics(&who.with_name_suffix(head.version)))
     }
 }

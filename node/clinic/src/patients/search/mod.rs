@@ -13,7 +13,7 @@ use super::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::index::criterion::{Criterion, PackedSearchFields, Spelling};
 use crate::pipeline::index::names::FoldedName;
-use crate::pipeline::{DecryptedPatient, DemographicsContent, Error};
+use crate::pipeline::{DecryptedPatient, DemographicsContent, Error, Result};
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
@@ -56,22 +56,17 @@ pub struct PatientMatches {
 
 impl PatientRegistry<'_> {
     /// Each patient found is an audited read.
-    pub async fn find_patients(&self, actor: &Actor, search: &PatientSearch) -> Result<PatientMatches, Error> {
+    pub async fn find_patients(&self, actor: &Actor, search: &PatientSearch) -> Result<PatientMatches> {
         self.decrypt_matches(actor, search, FOUND_MAX).await
     }
 
     /// The first few of [`Self::find_patients`], for a person who is still typing.
-    pub async fn suggest_patients(&self, actor: &Actor, search: &PatientSearch) -> Result<PatientMatches, Error> {
+    pub async fn suggest_patients(&self, actor: &Actor, search: &PatientSearch) -> Result<PatientMatches> {
         self.decrypt_matches(actor, search, SUGGESTED_MAX).await
     }
 
-    async fn decrypt_matches(
-        &self,
-        actor: &Actor,
-        search: &PatientSearch,
-        count_max: usize,
-    ) -> Result<PatientMatches, Error> {
-        self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
+    async fn decrypt_matches(&self, actor: &Actor, search: &PatientSearch, count_max: usize) -> Result<PatientMatches> {
+        self.authorize_list(actor, Module::Patients, None).await?;
         let mut is_approximate = false;
         let mut ids = match search {
             PatientSearch::Cpf(cpf) => self.find_by_cpf(cpf)?,
@@ -100,12 +95,14 @@ impl PatientRegistry<'_> {
             .concat(),
         };
         if self.actors_in_other_roles(actor)?.iter().chain([actor]).any(|actor| actor.role == Role::Dpo) {
-            let requests = self.requests.clone();
             let criterion = exact_criterion(search);
-            let cpf = search.cpf().to_owned();
-            let withdrawn = plantao_node_base::work::blocking(move || {
-                PatientRegistry::new(&requests).find_withdrawn(&criterion, &cpf)
-            });
+            let cpf = if let PatientSearch::Cpf(cpf) | PatientSearch::CpfOrPhone(cpf) = search {
+                cpf.clone()
+            } else {
+                String::new()
+            };
+            let withdrawn =
+                self.blocking(move |requests| PatientRegistry::new(requests).find_withdrawn(&criterion, &cpf));
             ids.extend(withdrawn.await.map_err(|_| Error::Busy)??);
         }
         let view = self.view();
@@ -116,9 +113,8 @@ impl PatientRegistry<'_> {
             let is_wanted = !is_erased_or_hidden(view, main)? && patients.iter().all(|one| one.id != main);
             if let Some(row) = rows::patient(view, main)?.filter(|_| is_wanted) {
                 self.audit_read(actor, Object::Patient(main), Some(main), Some(row.version)).await?;
-                patients.extend(default_if_erased(
-                    self.decrypt_with_duplicates(main, &row).map(|one| Some(one.without_hidden_columns(actor))),
-                )?);
+                let open = self.decrypt_with_duplicates(main, &row).map(|one| Some(one.without_hidden_columns(actor)));
+                patients.extend(default_if_erased(open)?);
             }
         }
         patients.sort_by_cached_key(|one| {
@@ -129,7 +125,7 @@ impl PatientRegistry<'_> {
 
     /// Searches the patients of undone imports. They are in no index, but their data is stored, and the data protection officer
     /// is responsible for it. Blocks.
-    fn find_withdrawn(&self, criterion: &Criterion, cpf: &str) -> Result<Vec<PatientId>, Error> {
+    fn find_withdrawn(&self, criterion: &Criterion, cpf: &str) -> Result<Vec<PatientId>> {
         let view = self.view();
         let mut withdrawn_ids = Vec::new();
         let mut after = None;
@@ -140,16 +136,13 @@ impl PatientRegistry<'_> {
             for id in page {
                 let Some(row) = rows::patient(view, id)?.filter(|row| row.withdrawn_at.is_some()) else { continue };
                 let who = default_if_erased(self.decrypt_patient(id, &row, row.version).map(|open| open.content))?;
-                withdrawn_ids.extend(
-                    (criterion.matches(&PackedSearchFields::from_demographics(&who))
-                        || !cpf.is_empty() && who.cpf == cpf)
-                        .then_some(id),
-                );
+                let matches = criterion.matches(&PackedSearchFields::from_demographics(&who));
+                withdrawn_ids.extend((matches || !cpf.is_empty() && who.cpf == cpf).then_some(id));
             }
         }
     }
 
-    async fn find_by_words(&self, words: &str, born: &str, spelling: Spelling) -> Result<Vec<PatientId>, Error> {
+    async fn find_by_words(&self, words: &str, born: &str, spelling: Spelling) -> Result<Vec<PatientId>> {
         let typed = || match spelling {
             Spelling::Exact => FoldedName::new(words),
             Spelling::OneTypo => FoldedName::new(words).without_particles(),
@@ -172,7 +165,7 @@ impl PatientRegistry<'_> {
         Ok([namesakes, ids].concat())
     }
 
-    pub(crate) fn find_by_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {
+    pub(crate) fn find_by_cpf(&self, digits: &str) -> Result<Vec<PatientId>> {
         if digits.is_empty() {
             return Ok(Vec::new());
         }
@@ -181,17 +174,8 @@ impl PatientRegistry<'_> {
     }
 
     /// Finds one patient more than a response shows, to detect that there are more.
-    async fn find_in_index(&self, criterion: Criterion) -> Result<Vec<PatientId>, Error> {
+    async fn find_in_index(&self, criterion: Criterion) -> Result<Vec<PatientId>> {
         self.find_matching(criterion, FOUND_MAX + 1).await
-    }
-}
-
-impl PatientSearch {
-    fn cpf(&self) -> &str {
-        match self {
-            Self::Cpf(digits) | Self::CpfOrPhone(digits) => digits,
-            _ => "",
-        }
     }
 }
 

@@ -42,11 +42,8 @@ impl<'a> SearchFields<'a> {
     pub(crate) fn duplicate_match_keys(&self) -> impl Iterator<Item = String> {
         self.names().flat_map(|name| {
             let first = name.phonetic_first_name();
-            let numbers = self.local_phone_numbers().chain([self.birth_date]);
-            numbers
-                .filter(|it| !it.is_empty())
-                .map(move |it| format!("{first}{it}"))
-                .chain([name.letters_without_particles()])
+            let numbers = self.local_phone_numbers().chain([self.birth_date]).filter(|it| !it.is_empty());
+            numbers.map(move |it| format!("{first}{it}")).chain([name.letters_without_particles()])
         })
     }
 

@@ -15,15 +15,9 @@ pub(crate) struct FoldedName<'a>(Cow<'a, str>);
 impl<'a> FoldedName<'a> {
     pub(crate) fn new(text: &str) -> Self {
         let is_gap = |c: char| c.is_whitespace() || "'’‘ʼ`´-‐‑–—.,".contains(c);
-        Self(
-            fold_case_and_accents(text)
-                .split(is_gap)
-                .filter(|word| !word.is_empty())
-                .map(expand_abbreviation)
-                .collect::<Vec<_>>()
-                .join(" ")
-                .into(),
-        )
+        let folded = fold_case_and_accents(text);
+        let words = folded.split(is_gap).filter(|word| !word.is_empty()).map(expand_abbreviation);
+        Self(Vec::from_iter(words).join(" ").into())
     }
 
     /// "Joana de Ávila" becomes "Joana Ávila".

@@ -4,7 +4,8 @@ use crate::pipeline::Draft;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::provisional::OutboxAction;
-use plantao_node_rules::{Command, PatientId, View, ViewFault, rows};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::{Command, PatientId, View, rows};
 
 impl Draft {
     /// Returns the draft's action, and the object that the audit trail names. It is `None` if the draft needs a majority.
@@ -105,7 +106,7 @@ const fn needs_no_encryption(action: OutboxAction) -> bool {
 }
 
 /// Returns an object's current version in `view`, and its patient.
-pub(crate) fn version_and_patient(view: &dyn View, object: Object) -> Result<Option<(u32, PatientId)>, ViewFault> {
+pub(crate) fn version_and_patient(view: &dyn View, object: Object) -> ViewResult<Option<(u32, PatientId)>> {
     Ok(match object {
         Object::Patient(id) => rows::patient(view, id)?.map(|row| (row.version, id)),
         Object::Appointment(id) => rows::appointment(view, id)?.map(|row| (row.version, row.patient)),
@@ -116,7 +117,7 @@ pub(crate) fn version_and_patient(view: &dyn View, object: Object) -> Result<Opt
 }
 
 /// Returns the patient whose data a draft concerns.
-pub(crate) fn patient_of(view: &dyn View, draft: &Draft, object: Object) -> Result<Option<PatientId>, ViewFault> {
+pub(crate) fn patient_of(view: &dyn View, draft: &Draft, object: Object) -> ViewResult<Option<PatientId>> {
     Ok(match draft.description().patient {
         None => version_and_patient(view, object)?.map(|(_, patient)| patient),
         named => named,

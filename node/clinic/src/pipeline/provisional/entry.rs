@@ -5,15 +5,12 @@
 //! ```
 //! The frame names no node, so the node of any unit in the cluster can import it.
 
-use crate::pipeline::content;
-use crate::pipeline::content::{ImageContent, ImageDigests};
 use crate::pipeline::frames::FrameBinding;
-use crate::pipeline::{Draft, Error, Requests};
+use crate::pipeline::{Draft, Error, ImageContent, ImageDigests, Requests, Result, content};
 use minicbor::{Decode, Encode};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::images::{NewImage, chunk_count};
-use plantao_node_rules::clinic::provisional::OutboxAction;
-use plantao_node_rules::clinic::provisional::RequestOrigin;
+use plantao_node_rules::clinic::provisional::{OutboxAction, RequestOrigin};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{KeyOwner, PendingRequestRow, WrappedKey};
 use plantao_node_rules::{Actor, ClusterTime, PatientId, RequestId, Sealed, UnitId};
@@ -110,17 +107,11 @@ impl OutboxEntry {
     }
 
     pub fn draft(&self) -> Option<&Draft> {
-        match &self.work {
-            OutboxWork::Request(draft) => Some(draft),
-            OutboxWork::File(_) => None,
-        }
+        if let OutboxWork::Request(draft) = &self.work { Some(draft) } else { None }
     }
 
     pub fn file(&self) -> Option<&WaitingFile> {
-        match &self.work {
-            OutboxWork::Request(_) => None,
-            OutboxWork::File(file) => Some(file),
-        }
+        if let OutboxWork::File(file) = &self.work { Some(file) } else { None }
     }
 
     /// Whether the entry counts as a change in reports for people. A sign-in does not.
@@ -137,19 +128,16 @@ pub(crate) enum EntryDecryptError {
 }
 
 impl Requests {
-    pub(crate) fn encrypt_entry(&self, entry: &OutboxEntry) -> Result<Vec<u8>, Error> {
+    pub(crate) fn encrypt_entry(&self, entry: &OutboxEntry) -> Result<Vec<u8>> {
         let RequestOrigin { unit, request, .. } = entry.origin;
         let frame = self.encrypt_pending_step(KeyOwner::Unit(unit), entry)?;
         Ok([MAGIC.as_slice(), unit.as_bytes(), request.as_bytes(), frame.as_bytes()].concat())
     }
 
-    pub(crate) fn decrypt_entry(&self, bytes: &[u8]) -> Result<Result<OutboxEntry, EntryDecryptError>, Error> {
+    pub(crate) fn decrypt_entry(&self, bytes: &[u8]) -> Result<Result<OutboxEntry, EntryDecryptError>> {
         let Some((unit, request, frame)) = split_entry_file(bytes) else { return Ok(Err(EntryDecryptError::Damaged)) };
-        match self.decrypt_pending_step(&PendingRequestRow {
-            request,
-            owner: KeyOwner::Unit(unit),
-            content: Sealed(frame.to_vec()),
-        }) {
+        let step = PendingRequestRow { request, owner: KeyOwner::Unit(unit), content: Sealed(frame.to_vec()) };
+        match self.decrypt_pending_step(&step) {
             Ok(entry) => Ok(Ok(entry)),
             Err(Error::NotFound(_)) => Ok(Err(EntryDecryptError::UnknownUnit)),
             Err(Error::Damaged) => Ok(Err(EntryDecryptError::Damaged)),
@@ -157,15 +145,14 @@ impl Requests {
         }
     }
 
-    pub(crate) fn encrypt_pending_step(&self, owner: KeyOwner, entry: &OutboxEntry) -> Result<Sealed, Error> {
+    pub(crate) fn encrypt_pending_step(&self, owner: KeyOwner, entry: &OutboxEntry) -> Result<Sealed> {
         let key = self.data_key_of(owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(self.encrypt(&key, step_binding(owner, &entry.origin.request), &Zeroizing::new(content::encode(entry))))
     }
 
-    pub(crate) fn decrypt_pending_step(&self, step: &PendingRequestRow) -> Result<OutboxEntry, Error> {
+    pub(crate) fn decrypt_pending_step(&self, step: &PendingRequestRow) -> Result<OutboxEntry> {
         let key = self.data_key_of(step.owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        content::decode(&self.decrypt(&key, step_binding(step.owner, &step.request), &step.content)?)
-            .ok_or(Error::Damaged)
+        self.decrypt_content(&key, step_binding(step.owner, &step.request), &step.content)
     }
 }
 

@@ -7,15 +7,13 @@
 //! in the same slot.
 
 use super::entry::OutboxEntry;
-use crate::pipeline::provisional::majority::MajorityStatus;
-use crate::pipeline::{Caller, Error, Requests};
+use crate::pipeline::{Caller, Requests, Result};
 use plantao_node_rules::base::view::{Order, Row, range_with_changes};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::provisional::VERSION_MIN;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{DeliveryState, prefix};
-use plantao_node_rules::{
-    Changes, ClusterTime, Envelope, Outcome, PatientId, RequestId, View, ViewFault, predict_outcome, rows,
-};
+use plantao_node_rules::{Changes, ClusterTime, Envelope, Outcome, PatientId, RequestId, View, predict_outcome, rows};
 use plantao_node_store::storage::state::StateStore;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
@@ -56,21 +54,21 @@ struct OverlayView<'a> {
 }
 
 impl View for OverlayView<'_> {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+    fn get(&self, key: &[u8]) -> ViewResult<Option<Vec<u8>>> {
         self.changes.get(key).map_or_else(|| self.base.get(key), |value| Ok(value.clone()))
     }
 
-    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> ViewResult<Vec<Row>> {
         range_with_changes(self.changes, from..to, order, limit, |limit| self.base.range(from, to, order, limit))
     }
 }
 
 impl View for Forecast {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+    fn get(&self, key: &[u8]) -> ViewResult<Option<Vec<u8>>> {
         OverlayView { changes: &self.layer().rows, base: &*self.committed }.get(key)
     }
 
-    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> ViewResult<Vec<Row>> {
         OverlayView { changes: &self.layer().rows, base: &*self.committed }.range(from, to, order, limit)
     }
 }
@@ -130,10 +128,14 @@ impl Requests {
         }
         let forecast = self.outbox().queue().forecast.clone();
         let has_work =
-            MajorityStatus::new(self).is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
+            self.majority().is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
         let is_local = has_work && self.outbox_state().is_ok_and(|(state, _)| state.can_accept());
         let forecast = forecast.or_else(|| is_local.then(|| self.empty_forecast()));
         self.with_forecast_view(forecast.map(|forecast| ForecastView { forecast, skips_leader: is_local }))
+    }
+
+    fn forecast_layer(&self) -> Option<RwLockReadGuard<'_, ForecastLayer>> {
+        self.forecast_view.as_ref().map(|view| view.forecast.layer())
     }
 
     fn with_forecast_view(&self, forecast_view: Option<ForecastView>) -> Self {
@@ -157,7 +159,7 @@ impl Requests {
 
     /// Applies the envelope to a [`Self::scratch_forecast`], so that the batch's later writes see its changes. Returns the
     /// predicted outcome.
-    pub(crate) fn apply_to_scratch(&self, envelope: &Envelope) -> Result<Outcome, Error> {
+    pub(crate) fn apply_to_scratch(&self, envelope: &Envelope) -> Result<Outcome> {
         let (outcome, rows) = predict_outcome(self.view(), envelope)?;
         if let (Some(forecast_view), Outcome::Confirmed { changed: true, .. }) = (&self.forecast_view, &outcome) {
             forecast_view.forecast.add_rows(rows);
@@ -167,7 +169,7 @@ impl Requests {
 
     pub(crate) fn empty_forecast(&self) -> Arc<Forecast> {
         let committed = Arc::clone(self.state());
-        let index = self.consensus().applied_progress().index;
+        let index = self.applied_index();
         Arc::new(Forecast { committed, index, layer: RwLock::default() })
     }
 
@@ -192,8 +194,7 @@ impl Requests {
 
     /// The patients whom the forecast of this handle has registered or changed.
     pub(crate) fn provisional_patients(&self) -> BTreeSet<PatientId> {
-        let Some(forecast_view) = &self.forecast_view else { return BTreeSet::new() };
-        let layer = forecast_view.forecast.layer();
+        let Some(layer) = self.forecast_layer() else { return BTreeSet::new() };
         let keys = layer.rows.range(vec![prefix::PATIENT]..vec![prefix::PATIENT + 1]);
         keys.filter_map(|(key, _)| key.last_chunk().copied().map(PatientId::from_bytes)).collect()
     }
@@ -211,18 +212,13 @@ impl Requests {
     /// Returns the version number that clients see. A provisional version has a separate number, because the forecast's version 2
     /// need not become the cluster's version 2.
     pub fn version_for_client(&self, object: Object, version: u32) -> u32 {
-        let origin = self
-            .forecast_view
-            .as_ref()
-            .and_then(|view| view.forecast.layer().version_origins.get(&(object, version)).copied());
+        let origin = self.forecast_layer().and_then(|layer| layer.version_origins.get(&(object, version)).copied());
         origin.map_or(version, |(position, _)| VERSION_MIN.saturating_add(position))
     }
 
     /// Returns the version that a provisional request resulted in: in this handle's forecast, or else in the cluster.
-    pub(crate) fn version_produced_by_request(&self, request: RequestId) -> Result<Option<u32>, Error> {
-        if let Some(version) =
-            self.forecast_view.as_ref().and_then(|view| view.forecast.layer().versions.get(&request).copied())
-        {
+    pub(crate) fn version_produced_by_request(&self, request: RequestId) -> Result<Option<u32>> {
+        if let Some(version) = self.forecast_layer().and_then(|layer| layer.versions.get(&request).copied()) {
             return Ok(Some(version));
         }
         Ok(match rows::delivery_result(&**self.state(), request)?.map(|row| row.state) {

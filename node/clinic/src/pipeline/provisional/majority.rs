@@ -16,6 +16,7 @@ const SET_BACK_MIN: Duration = Duration::from_secs(3_600);
 /// A request that is overdue by this much was not delayed on its way: one of the two clocks is wrong.
 const WRONG_BY_MS_MIN: i64 = 60_000;
 
+#[derive(Default)]
 pub(crate) struct MajorityContact {
     /// Set while a read waits for a majority's confirmation.
     waiting_since: Option<Instant>,
@@ -29,13 +30,7 @@ pub(crate) struct MajorityContact {
 
 impl MajorityContact {
     pub(crate) fn new() -> Self {
-        Self {
-            waiting_since: Some(Instant::now()),
-            waited_before: Duration::ZERO,
-            was_confirmed: false,
-            confirmed_at: None,
-            round: DeliveriesSinceReconnect::default(),
-        }
+        Self { waiting_since: Some(Instant::now()), ..Self::default() }
     }
 
     fn time_waiting(&self) -> Duration {

@@ -11,7 +11,7 @@ pub mod settings;
 pub mod state;
 pub(crate) mod time_limit;
 
-use super::Error;
+use super::{Error, Result};
 use crate::pipeline::Requests;
 use plantao_node_rules::RequestId;
 use plantao_node_store::outbox::OutboxFiles;
@@ -59,13 +59,17 @@ impl Outbox {
     pub(crate) async fn with_files_blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce(&OutboxFiles) -> T + Send + 'static,
-    ) -> Result<T, Error> {
+    ) -> Result<T> {
         let files = Arc::clone(&self.files);
         plantao_node_base::work::blocking(move || work(&files)).await.map_err(|_| Error::Unknown)
     }
 }
 
 impl Requests {
+    pub(crate) fn majority(&self) -> majority::MajorityStatus<'_> {
+        majority::MajorityStatus::new(self)
+    }
+
     pub(crate) fn outbox(&self) -> &Outbox {
         &self.shared.parts.outbox
     }

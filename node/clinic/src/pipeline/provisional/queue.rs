@@ -98,11 +98,8 @@ impl OutboxQueue {
             self.files.insert(waiting.key(), Arc::clone(waiting));
             return;
         }
-        if let Some(Draft::Plain(Command::Authenticate(Authenticate(
-            _,
-            AuthStep::Extend { duration_ms: limit_ms, .. },
-            _,
-        )))) = waiting.entry.draft()
+        if let Some(Draft::Plain(Command::Authenticate(Authenticate(_, step, _)))) = waiting.entry.draft()
+            && let AuthStep::Extend { duration_ms: limit_ms, .. } = step
             && matches!(waiting.entry.answer, ProvisionalAnswer::Changed)
         {
             self.extension = Some((waiting.entry.origin.made_at, *limit_ms));

@@ -4,7 +4,7 @@ use crate::pipeline::booking_details::{BookingDetails, ChangedDetails};
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::provisional::derived_id;
 use crate::pipeline::provisional::entry::OutboxEntry;
-use crate::pipeline::{Draft, Error, Requests};
+use crate::pipeline::{Draft, Requests, Result};
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::Object;
@@ -109,18 +109,12 @@ impl RequestedBooking {
         let is_replaced = !is_live && current.is_some();
         let id =
             if is_replaced { AppointmentId::from_bytes(derived_id("rebooked", &[item.as_bytes()])) } else { self.id };
-        let slot = self.slot;
+        let Self { patient, slot, .. } = self;
         let encaixe_reason = self.encaixe_reason.clone();
         let seen_version = 0;
         let mut drafts = Vec::new();
         if !is_live {
-            drafts.push(Draft::Book {
-                id,
-                patient: self.patient,
-                slot,
-                encaixe_reason,
-                document: self.document.clone(),
-            });
+            drafts.push(Draft::Book { id, patient, slot, encaixe_reason, document: self.document.clone() });
         } else if self.is_state_tied_to_slot() {
             drafts.push(Draft::Move { id, seen_version, slot, encaixe_reason });
         }
@@ -132,12 +126,8 @@ impl RequestedBooking {
         changed.confirmation = self.changed.details.confirmation && self.state == AppointmentState::Booked;
         drafts.extend(self.details.into_drafts(id, seen_version, changed));
         if self.changed.state && self.state == AppointmentState::Closed {
-            drafts.push(Draft::ChangeState {
-                id,
-                seen_version,
-                state: AppointmentState::Arrived,
-                reason: String::new(),
-            });
+            let state = AppointmentState::Arrived;
+            drafts.push(Draft::ChangeState { id, seen_version, state, reason: String::new() });
         }
         if self.changed.state {
             drafts.push(Draft::ChangeState { id, seen_version, state: self.state, reason: self.state_reason });
@@ -152,7 +142,7 @@ impl Requests {
         &self,
         id: AppointmentId,
         steps: &[OutboxEntry],
-    ) -> Result<Option<RequestedBooking>, Error> {
+    ) -> Result<Option<RequestedBooking>> {
         let new = |patient, slot, document: Vec<u8>| RequestedBooking {
             id,
             patient,
@@ -164,29 +154,25 @@ impl Requests {
             state_reason: String::new(),
             changed: ChangedFields::default(),
         };
-        let mut requested_booking =
-            match (steps.first().and_then(OutboxEntry::draft), rows::appointment(self.view(), id)?) {
-                (Some(Draft::Book { patient, slot, document, .. }), _) => new(*patient, *slot, document.clone()),
-                (Some(first), Some(row)) => {
-                    let seen_row =
-                        rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
-                    let seen_row = seen_row.unwrap_or_else(|| rows::AppointmentVersionRow::from_booking(&row));
-                    let document = default_if_erased(self.booking_document(id, &row))?;
-                    RequestedBooking {
-                        state: seen_row.state,
-                        details: self.booking_details(id, &row, &seen_row)?,
-                        ..new(row.patient, seen_row.slot, document)
-                    }
-                }
-                _ => return Ok(None),
-            };
+        let first = steps.first().and_then(OutboxEntry::draft);
+        let mut requested_booking = match (first, rows::appointment(self.view(), id)?) {
+            (Some(Draft::Book { patient, slot, document, .. }), _) => new(*patient, *slot, document.clone()),
+            (Some(first), Some(row)) => {
+                let seen_row = rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
+                let seen_row = seen_row.unwrap_or_else(|| rows::AppointmentVersionRow::from_booking(&row));
+                let document = default_if_erased(self.booking_document(id, &row))?;
+                let details = self.booking_details(id, &row, &seen_row)?;
+                RequestedBooking { state: seen_row.state, details, ..new(row.patient, seen_row.slot, document) }
+            }
+            _ => return Ok(None),
+        };
         steps.iter().filter_map(OutboxEntry::draft).for_each(|draft| requested_booking.apply_draft(draft));
         Ok(Some(requested_booking))
     }
 
     /// Whether a colleague's booking in the reader's unit waits in a pending item. Such a booking grants access to the chart, as
     /// it did while the unit was cut off, because the patient may be in the room when the link returns.
-    pub(crate) fn has_pending_booking(&self, reader: &Actor, patient: PatientId, reach_ms: i64) -> Result<bool, Error> {
+    pub(crate) fn has_pending_booking(&self, reader: &Actor, patient: PatientId, reach_ms: i64) -> Result<bool> {
         let own = rows::merged_registrations(self.view(), patient)?;
         let now = self.time_of_day()?.millis();
         for item in rows::pending_items(self.view(), reader.unit, None, PAGE_ROWS_MAX)? {

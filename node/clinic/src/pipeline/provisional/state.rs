@@ -1,8 +1,7 @@
 //! Decides whether the outbox accepts work.
 
 use super::time_limit::OutageTimeLimitState;
-use crate::pipeline::provisional::majority::MajorityStatus;
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Requests, Result};
 use crate::state_machine::is_removed;
 use plantao_node_rules::{UnitId, rows};
 
@@ -32,7 +31,7 @@ impl OutboxState {
 
 impl Requests {
     /// Returns the outbox's state, and the node's home unit.
-    pub(crate) fn outbox_state(&self) -> Result<(OutboxState, Option<UnitId>), Error> {
+    pub(crate) fn outbox_state(&self) -> Result<(OutboxState, Option<UnitId>)> {
         let view = &**self.state();
         let settings = &self.outbox().settings;
         let named = settings.unit.as_deref().filter(|_| !self.keyring().is_sealed());
@@ -48,7 +47,7 @@ impl Requests {
         let rollback_detector = self.consensus().rollback_detector();
         let is_refused = rollback_detector.suspension().is_some()
             && !(has_requests && rollback_detector.is_only_suspected_as_clone());
-        let state = if MajorityStatus::new(self).accept_for_ms() == Some(0) {
+        let state = if self.majority().accept_for_ms() == Some(0) {
             OutboxState::TurnedOff
         } else if unit.is_none() {
             OutboxState::NoUnit
@@ -56,11 +55,11 @@ impl Requests {
             OutboxState::Sealed
         } else if is_refused || is_removed(view, self.node().get()) {
             OutboxState::RolledBack
-        } else if MajorityStatus::new(self).outage_time_limit_state() == OutageTimeLimitState::Overdue {
+        } else if self.majority().outage_time_limit_state() == OutageTimeLimitState::Overdue {
             OutboxState::CutOffTooLong
-        } else if is_full || (MajorityStatus::new(self).is_cut_off() && self.has_bad_disk()) {
+        } else if is_full || (self.majority().is_cut_off() && self.has_bad_disk()) {
             OutboxState::Full
-        } else if MajorityStatus::new(self).is_cut_off() {
+        } else if self.majority().is_cut_off() {
             OutboxState::Accepting
         } else {
             OutboxState::Ready
@@ -69,7 +68,7 @@ impl Requests {
     }
 
     /// Returns the unit whose work this node accepts while it is cut off.
-    pub(crate) fn home_unit(&self) -> Result<Option<UnitId>, Error> {
+    pub(crate) fn home_unit(&self) -> Result<Option<UnitId>> {
         self.outbox_state().map(|(_, unit)| unit)
     }
 

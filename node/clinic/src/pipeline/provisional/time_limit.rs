@@ -10,15 +10,16 @@
 //! The code that records reads for the audit trail enforces the limit, because all content passes through it.
 
 use super::settings::EXTENDED_MAX;
-use crate::pipeline::Error;
+use crate::pipeline::lists::bookings_page;
 use crate::pipeline::provisional::majority::MajorityStatus;
+use crate::pipeline::{Error, Result, add_ms};
 use plantao_net::archive::DAY_MS;
 use plantao_net::time::signed_millis;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::people::may_open_chart;
 use plantao_node_rules::command::AppointmentState;
-use plantao_node_rules::rows::{AgendaFilter, AgendaOwner, PAGE_ROWS_MAX, PersonRow};
-use plantao_node_rules::{Actor, ClusterTime, Interval, PatientId, Role, rows};
+use plantao_node_rules::rows::{AgendaOwner, PersonRow};
+use plantao_node_rules::{Actor, Interval, PatientId, Role, rows};
 use plantao_proto::fhir::ALLERGY;
 
 /// The default time limit, and the length of one extension. It covers a long weekend.
@@ -77,14 +78,12 @@ impl MajorityStatus<'_> {
         let is_allowed = settings.may_extend.unwrap_or(settings.accept_for.is_none());
         let limit_ms = self.limit_ms().filter(|limit_ms| is_allowed && *limit_ms > 0 && self.is_cut_off());
         let is_near = |limit_ms: &i64| self.extended_time_limit_ms().is_none() || limit_ms - used_ms <= 2 * DAY_MS;
-        let from_ms = limit_ms
-            .filter(is_near)
-            .map(|limit_ms| limit_ms.max(used_ms))
-            .filter(|ms| *ms < signed_millis(EXTENDED_MAX));
+        let from_ms = limit_ms.filter(is_near).map(|limit_ms| limit_ms.max(used_ms));
+        let from_ms = from_ms.filter(|ms| *ms < signed_millis(EXTENDED_MAX));
         from_ms.map(|from_ms| (from_ms + DEFAULT_LIMIT_MS).min(signed_millis(EXTENDED_MAX)))
     }
 
-    pub(crate) fn extension_granted_by(&self, person: &PersonRow) -> Result<i64, Error> {
+    pub(crate) fn extension_granted_by(&self, person: &PersonRow) -> Result<i64> {
         let is_here = self.home_unit()?.is_some_and(|home| person.units.is_empty() || person.units.contains(&home));
         let may_extend = self.skips_leader() && is_here && person.duties().roles().contains(&Role::Manager);
         self.limit_if_extended_ms().filter(|_| may_extend).ok_or(Error::Denied)
@@ -92,12 +91,7 @@ impl MajorityStatus<'_> {
 
     /// Whether the patient is registered or treated in this node's home unit. A provisional booking does not count, because a
     /// dismissed person could have made it.
-    pub(crate) fn is_patient_of_home_unit(
-        &self,
-        actor: &Actor,
-        patient: PatientId,
-        reach_ms: i64,
-    ) -> Result<bool, Error> {
+    pub(crate) fn is_patient_of_home_unit(&self, actor: &Actor, patient: PatientId, reach_ms: i64) -> Result<bool> {
         let view = self.view();
         let unit = self.home_unit()?;
         for id in rows::merged_registrations(view, patient)? {
@@ -105,26 +99,14 @@ impl MajorityStatus<'_> {
                 return Ok(true);
             }
         }
-        Ok(may_open_chart(
-            &**self.state(),
-            &Actor { unit, ..*actor },
-            patient,
-            self.consensus().cluster_time(),
-            reach_ms,
-        )?)
+        let now = self.consensus().cluster_time();
+        Ok(may_open_chart(&**self.state(), &Actor { unit, ..*actor }, patient, now, reach_ms)?)
     }
 
-    pub(crate) fn is_booked_today(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
+    pub(crate) fn is_booked_today(&self, actor: &Actor, patient: PatientId) -> Result<bool> {
         let home = self.home_unit()?.filter(|home| actor.unit.is_none_or(|own| own == *home));
         for id in rows::merged_registrations(self.view(), patient)? {
-            let bookings = rows::agenda_bookings(
-                self.view(),
-                AgendaOwner::Patient(id),
-                self.today_interval()?,
-                AgendaFilter::All,
-                None,
-                PAGE_ROWS_MAX,
-            )?;
+            let bookings = bookings_page(self.view(), AgendaOwner::Patient(id), self.today_interval()?)?;
             if bookings.iter().any(|(_, row)| Some(row.slot.unit) == home && row.state != AppointmentState::Cancelled) {
                 return Ok(true);
             }
@@ -144,7 +126,7 @@ impl MajorityStatus<'_> {
         actor: &Actor,
         object: Object,
         patient: Option<PatientId>,
-    ) -> Result<bool, Error> {
+    ) -> Result<bool> {
         Ok(match (object, patient.filter(|_| actor.role == Role::Clinician)) {
             (Object::Agenda { unit, days, .. }, _) => {
                 let today = self.today_interval()?;
@@ -158,10 +140,8 @@ impl MajorityStatus<'_> {
         })
     }
 
-    fn today_interval(&self) -> Result<Interval, Error> {
-        let now_ms = self.time_of_day()?.millis();
-        let [start, end] =
-            [now_ms - TODAY_WITHIN_MS, now_ms + TODAY_WITHIN_MS].map(ClusterTime::saturating_from_millis);
-        Ok(Interval { start, end })
+    fn today_interval(&self) -> Result<Interval> {
+        let now = self.time_of_day()?;
+        Ok(Interval { start: add_ms(now, -TODAY_WITHIN_MS), end: add_ms(now, TODAY_WITHIN_MS) })
     }
 }

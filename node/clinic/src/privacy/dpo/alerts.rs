@@ -5,7 +5,7 @@
 
 use super::duties::{DutyKind, OfficerDuty, list_duties};
 use super::unusual_use::{AlertContext, HOUR_MS, UsageCounter};
-use crate::pipeline::{Error, Requests, propose_as_node};
+use crate::pipeline::{Error, Requests, Result, node_actor};
 use crate::privacy::dpo::USE_NOTED_EVERY;
 use plantao_messages::dpo as say;
 use plantao_net::identity::Identity;
@@ -63,11 +63,8 @@ impl AuditMonitor {
             loop {
                 sleep(POLL_INTERVAL).await;
                 // After a failure, reading restarts from the checkpoint, so an alert that was not raised is found again.
-                progress = self
-                    .run_once(progress)
-                    .await
-                    .inspect_err(|error| debug!(%error, "the trail is read again"))
-                    .unwrap_or(None);
+                let advanced = self.run_once(progress).await;
+                progress = advanced.inspect_err(|error| debug!(%error, "the trail is read again")).unwrap_or(None);
             }
         };
         let remind = async {
@@ -81,7 +78,7 @@ impl AuditMonitor {
         tokio::join!(watch, remind);
     }
 
-    async fn run_once(&self, progress: Option<AuditProgress>) -> Result<Option<AuditProgress>, Error> {
+    async fn run_once(&self, progress: Option<AuditProgress>) -> Result<Option<AuditProgress>> {
         if !self.requests.consensus().is_leader() {
             return Ok(None);
         }
@@ -90,12 +87,8 @@ impl AuditMonitor {
         let mut progress = progress.unwrap_or_else(|| {
             // An upgraded cluster has years of entries and no checkpoint yet, so start near the end.
             let next = if noted == 0 { head.saturating_sub(2 * LAG_MAX).max(1) } else { noted };
-            AuditProgress {
-                tally: UsageCounter::default(),
-                next,
-                counted: VecDeque::new(),
-                peaks_noted: Instant::now(),
-            }
+            let tally = UsageCounter::default();
+            AuditProgress { tally, next, counted: VecDeque::new(), peaks_noted: Instant::now() }
         });
         let from = progress.counted.front().map_or(progress.next, |(_, sequence)| *sequence);
         let mut alerts = Vec::new();
@@ -122,7 +115,7 @@ impl AuditMonitor {
     }
 
     /// Reads new audit entries, and returns the unusual uses among them. Blocks the thread.
-    fn scan_new_entries(&self, mut progress: AuditProgress) -> Result<(AuditProgress, Vec<UnusualUse>), Error> {
+    fn scan_new_entries(&self, mut progress: AuditProgress) -> Result<(AuditProgress, Vec<UnusualUse>)> {
         let view = self.requests.view();
         let now = self.requests.consensus().cluster_time();
         let limits = AlertContext { view, settings: dpo::privacy_settings(view)?, zone: &self.zone, now };
@@ -148,9 +141,8 @@ impl AuditMonitor {
             let gateway_uses =
                 Vec::from_iter(gateway::rows::browsers(view)?.into_iter().filter_map(|one| one.used_gateway_at));
             let is_near = |at: ClusterTime| {
-                gateway_uses
-                    .iter()
-                    .any(|used| u128::from(used.millis().abs_diff(at.millis())) <= 2 * USE_NOTED_EVERY.as_millis())
+                let margin_ms = 2 * USE_NOTED_EVERY.as_millis();
+                gateway_uses.iter().any(|used| u128::from(used.millis().abs_diff(at.millis())) <= margin_ms)
             };
             unusual.retain(|one| one.kind != AlertKind::TwoPlaces || !is_near(one.at));
         }
@@ -179,42 +171,34 @@ impl AuditMonitor {
         from: u64,
         peaks: Vec<ProgramBusiestHour>,
         alert: Option<NewAlert>,
-    ) -> Result<(), Error> {
+    ) -> Result<()> {
         self.propose_and_apply(Command::NoteUse(NoteUse { from, peaks, alert })).await
     }
 
     /// Sends one e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
-    async fn send_reminder_if_due(&self) -> Result<(), Error> {
+    async fn send_reminder_if_due(&self) -> Result<()> {
         let view = self.requests.view();
         let now = self.requests.consensus().cluster_time();
         if !self.requests.consensus().is_leader() || active_mail_settings(view)?.server.is_empty() {
             return Ok(());
         }
         let lines = Vec::from_iter(list_duties(view, &self.zone, now)?.iter().filter_map(reminder_for));
-        let (Some(days), seen) = (lines.iter().map(|(days, _)| *days).min(), rows::incident(view, REMINDER_ROW)?)
-        else {
-            return Ok(());
-        };
+        let seen = rows::incident(view, REMINDER_ROW)?;
+        let Some(days) = lines.iter().map(|(days, _)| *days).min() else { return Ok(()) };
         if seen.as_ref().is_some_and(|last| (now.millis() - last.since.millis()).abs() < days * 24 * HOUR_MS) {
             return Ok(());
         }
         let (subject, body) = say::reminder_mail(lines.iter().map(|(_, line)| line.as_str()));
         let notice =
             Notice { id: format!("{REMINDER_ROW}.{}", now.millis()), at: now, subject, body, ..Notice::default() };
-        let incident = NoticeIncident {
-            topic: REMINDER_ROW.to_owned(),
-            title: String::new(),
-            since: now,
-            ended: Some(now),
-            is_relapse: false,
-        };
+        let topic = REMINDER_ROW.to_owned();
+        let incident = NoticeIncident { topic, title: String::new(), since: now, ended: Some(now), is_relapse: false };
         self.propose_and_apply(Command::QueueNotice(QueueNotice { seen, incident, notice: Some(notice) })).await
     }
 
     /// Proposes `command`, and returns once this node has applied it.
-    async fn propose_and_apply(&self, command: Command) -> Result<(), Error> {
-        let written = propose_as_node(&self.requests, &self.identity, command).await?;
-        self.requests.wait_until_applied(written).await?.confirmed_version().map(drop)
+    async fn propose_and_apply(&self, command: Command) -> Result<()> {
+        self.requests.propose_confirmed(node_actor(&self.identity), command).await.map(drop)
     }
 }
 

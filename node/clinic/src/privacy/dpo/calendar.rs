@@ -41,11 +41,8 @@ pub(crate) fn parse_holiday(text: &str) -> Option<Holiday> {
     let is_yearly = text.len() == 5;
     // Parse a yearly holiday in a leap year, so that 29 February is valid.
     let date: Date = if is_yearly { format!("2000-{text}") } else { text.to_owned() }.parse().ok()?;
-    (is_yearly || text.len() == 10).then(|| Holiday {
-        year: (!is_yearly).then(|| date.year()),
-        month: date.month(),
-        day: date.day(),
-    })
+    let year = (!is_yearly).then(|| date.year());
+    (is_yearly || text.len() == 10).then(|| Holiday { year, month: date.month(), day: date.day() })
 }
 
 /// Returns the age in whole years on `day`, or `None` without a valid date of birth before that day.

@@ -4,12 +4,13 @@ use super::calendar::business_days_after;
 use super::residency::data_locations;
 use jiff::ToSpan as _;
 use jiff::civil::Date;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::ops::upgrade::{LEVEL_5, LEVEL_6, level_reached_at};
 use plantao_node_rules::security::dpo;
 use plantao_node_rules::security::dpo::{
     CopyRequestRow, IncidentDutyStep, IncidentRow, PrivacyCase, PrivacySettings, ReviewRow, privacy_cases,
 };
-use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
+use plantao_node_rules::{ClusterTime, View, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 
 /// The deadlines for incidents come from Resolution CD/ANPD 15/2024, art. 6 and 9.
@@ -57,7 +58,7 @@ pub(crate) struct DeadlineCalculator<'a> {
 }
 
 impl<'a> DeadlineCalculator<'a> {
-    pub(crate) fn new(view: &dyn View, zone: &'a CalendarZone) -> Result<Self, ViewFault> {
+    pub(crate) fn new(view: &dyn View, zone: &'a CalendarZone) -> ViewResult<Self> {
         Ok(Self { zone, settings: dpo::privacy_settings(view)?, declares_since: level_reached_at(view, LEVEL_6)? })
     }
 
@@ -93,11 +94,7 @@ impl<'a> DeadlineCalculator<'a> {
 }
 
 /// Lists the officer's duties, most urgent first.
-pub(crate) fn list_duties(
-    view: &dyn View,
-    zone: &CalendarZone,
-    now: ClusterTime,
-) -> Result<Vec<OfficerDuty>, ViewFault> {
+pub(crate) fn list_duties(view: &dyn View, zone: &CalendarZone, now: ClusterTime) -> ViewResult<Vec<OfficerDuty>> {
     let Some(since) = level_reached_at(view, LEVEL_5)? else { return Ok(Vec::new()) };
     let deadlines = DeadlineCalculator::new(view, zone)?;
     let mut duties = Vec::new();
@@ -116,20 +113,15 @@ pub(crate) fn list_duties(
         duties.push(OfficerDuty { is_practice: row.opening.is_practice, ..duty(kind, row.number, day) });
     }
     for (row, day) in incidents.iter().filter_map(|row| Some((row, deadlines.notice_declaration_deadline(row)?))) {
-        duties.push(OfficerDuty {
-            is_practice: row.opening.is_practice,
-            ..duty(DutyKind::IncidentDeclaration, row.number, Some(day))
-        });
+        let is_practice = row.opening.is_practice;
+        duties.push(OfficerDuty { is_practice, ..duty(DutyKind::IncidentDeclaration, row.number, Some(day)) });
     }
     for row in all_rows::<CopyRequestRow>(view)?.iter().filter(|row| row.ended.is_none()) {
         duties.push(duty(DutyKind::PatientCopy, row.number, Some(deadlines.copy_deadline(row))));
     }
     let reviewed = privacy_cases::<ReviewRow>(view, None, 1)?.first().map(|row| row.signed.at);
-    let practised = incidents
-        .iter()
-        .filter(|row| row.opening.is_practice)
-        .filter_map(|row| row.decided_at(IncidentDutyStep::Closed))
-        .max();
+    let practices = incidents.iter().filter(|row| row.opening.is_practice);
+    let practised = practices.filter_map(|row| row.decided_at(IncidentDutyStep::Closed)).max();
     for (kind, last, days) in
         [(DutyKind::AccessReview, reviewed, REVIEW_DAYS), (DutyKind::Practice, practised, PRACTICE_DAYS)]
     {
@@ -152,7 +144,7 @@ pub(crate) fn list_duties(
 pub(crate) const STATEMENT_FIELDS: u32 = 27;
 
 /// Reads all rows of one kind, newest first.
-pub(crate) fn all_rows<T: PrivacyCase>(view: &dyn View) -> Result<Vec<T>, ViewFault> {
+pub(crate) fn all_rows<T: PrivacyCase>(view: &dyn View) -> ViewResult<Vec<T>> {
     let mut all: Vec<T> = Vec::new();
     loop {
         let page = privacy_cases(view, all.last().map(PrivacyCase::number), rows::PAGE_ROWS_MAX)?;

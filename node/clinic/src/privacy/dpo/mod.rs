@@ -15,11 +15,12 @@ mod unusual_use;
 pub use alerts::AuditMonitor;
 pub use calendar::age_on;
 
-use plantao_node_rules::{UnitId, View, ViewFault, rows};
+use plantao_node_rules::model::row::ViewResult;
+use plantao_node_rules::{UnitId, View, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 
 /// Returns the time zone of `unit`, or else this node's own.
-fn zone_of(view: &dyn View, unit: Option<UnitId>, own: &CalendarZone) -> Result<CalendarZone, ViewFault> {
+fn zone_of(view: &dyn View, unit: Option<UnitId>, own: &CalendarZone) -> ViewResult<CalendarZone> {
     let name = unit.map(|unit| rows::unit_zone(view, unit)).transpose()?.flatten();
     Ok(name.and_then(|name| CalendarZone::parse(&name).ok()).unwrap_or_else(|| own.clone()))
 }

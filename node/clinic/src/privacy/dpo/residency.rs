@@ -1,10 +1,11 @@
 //! The nodes and copies that are in use, each with its country.
 
 use plantao_net::archive::is_bucket_url;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::security::dpo;
 use plantao_node_rules::security::dpo::HOME_COUNTRY;
 use plantao_node_rules::security::privacy::KeyHolder;
-use plantao_node_rules::{ClusterTime, View, ViewFault, layout, rows};
+use plantao_node_rules::{ClusterTime, View, layout, rows};
 
 /// The ISO 3166-1 alpha-2 country codes.
 const COUNTRIES: &str = "\
@@ -32,7 +33,7 @@ impl DataLocation {
     }
 }
 
-pub(crate) fn data_locations(view: &dyn View) -> Result<Vec<DataLocation>, ViewFault> {
+pub(crate) fn data_locations(view: &dyn View) -> ViewResult<Vec<DataLocation>> {
     let mut locations = Vec::new();
     for (node, row) in rows::every_node(view)? {
         if !layout::is_removed(view, node)? {

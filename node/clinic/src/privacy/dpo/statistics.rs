@@ -2,7 +2,7 @@
 
 use super::calendar::age_on;
 use super::zone_of;
-use crate::pipeline::{Error, Requests};
+use crate::pipeline::{Requests, Result};
 use crate::privacy::Privacy;
 use crate::privacy::dpo_data::StatisticsEventKind;
 use jiff::civil::Date;
@@ -28,7 +28,7 @@ pub(crate) fn yearly_statistics(
     requests: &Requests,
     own: &CalendarZone,
     year: i16,
-) -> Result<BTreeMap<StatisticsCell, (u32, u32)>, Error> {
+) -> Result<BTreeMap<StatisticsCell, (u32, u32)>> {
     let view = requests.view();
     let mut units = BTreeMap::new();
     for (id, row) in rows::units(view, None, PAGE_ROWS_MAX)? {
@@ -40,25 +40,23 @@ pub(crate) fn yearly_statistics(
         ClusterTime::saturating_from_millis(midnight.map_or(0, |time| time.timestamp().as_millisecond()))
     };
     let mut cells = BTreeMap::<StatisticsCell, (u32, u32)>::new();
-    Privacy::new(requests).for_each_person_in(
-        Interval { start: edge(year - 1, 12, 31), end: edge(year + 1, 1, 2) },
-        &mut |born, events| {
-            let mut own = BTreeMap::<StatisticsCell, u32>::new();
-            for (unit, at, what) in events {
-                let Some((slug, zone)) = units.get(&unit) else { continue };
-                let day = zone.local_time(at).date();
-                if day.year() == year {
-                    let band = age_on(born, day).and_then(|age| AGE_BANDS.iter().find(|(first, _)| age >= *first));
-                    let band = band.map_or("", |(_, name)| name);
-                    *own.entry(StatisticsCell { month: day.month(), unit: slug.clone(), band, what }).or_default() += 1;
-                }
+    let period = Interval { start: edge(year - 1, 12, 31), end: edge(year + 1, 1, 2) };
+    Privacy::new(requests).for_each_person_in(period, &mut |born, events| {
+        let mut own = BTreeMap::<StatisticsCell, u32>::new();
+        for (unit, at, what) in events {
+            let Some((slug, zone)) = units.get(&unit) else { continue };
+            let day = zone.local_time(at).date();
+            if day.year() == year {
+                let band = age_on(born, day).and_then(|age| AGE_BANDS.iter().find(|(first, _)| age >= *first));
+                let band = band.map_or("", |(_, name)| name);
+                *own.entry(StatisticsCell { month: day.month(), unit: slug.clone(), band, what }).or_default() += 1;
             }
-            for (cell, count) in own {
-                let (items, patients) = cells.entry(cell).or_default();
-                (*items, *patients) = (*items + count, *patients + 1);
-            }
-        },
-    )?;
+        }
+        for (cell, count) in own {
+            let (items, patients) = cells.entry(cell).or_default();
+            (*items, *patients) = (*items + count, *patients + 1);
+        }
+    })?;
     cells.retain(|_, (_, patients)| *patients >= PATIENTS_MIN);
     Ok(cells)
 }

@@ -9,10 +9,11 @@ use super::zone_of;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::clinic::people::LOCKOUT_MS;
 use plantao_node_rules::clinic::people::programs::program;
+use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::security::dpo::{
     AlertKind, PrivacySettings, ProgramBusiestHour, UnusualUse, recent_hourly_charts_max,
 };
-use plantao_node_rules::{ActorId, ClusterTime, PatientId, View, ViewFault, rows};
+use plantao_node_rules::{ActorId, ClusterTime, PatientId, View, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,7 +61,7 @@ pub(super) struct AlertContext<'a> {
 
 impl UsageCounter {
     /// Counts an audit entry, and returns whether it can be part of an unusual use.
-    pub(super) fn count_entry(&mut self, entry: &AuditEntry, limits: &AlertContext<'_>) -> Result<bool, ViewFault> {
+    pub(super) fn count_entry(&mut self, entry: &AuditEntry, limits: &AlertContext<'_>) -> ViewResult<bool> {
         let actor = entry.actor;
         let at = entry.made_at.unwrap_or(entry.at);
         if let Some(through) = actor.via_program {
@@ -108,7 +109,7 @@ impl UsageCounter {
     }
 
     /// Returns the unusual uses found since the last call.
-    pub(super) fn find_unusual_uses(&mut self, limits: &AlertContext<'_>) -> Result<Vec<UnusualUse>, ViewFault> {
+    pub(super) fn find_unusual_uses(&mut self, limits: &AlertContext<'_>) -> ViewResult<Vec<UnusualUse>> {
         for (series @ AlertKindAndActor(kind, actor), minute) in std::mem::take(&mut self.changed) {
             let last = |minutes: i64| {
                 self.minutes.range((series, minute + 1 - minutes)..=(series, minute)).map(|(_, one)| one)
@@ -128,12 +129,8 @@ impl UsageCounter {
                     let day = u32::try_from(minute / (24 * 60)).unwrap_or(0);
                     let peak = self.peaks.entry((program, day)).or_default();
                     *peak = count.max(*peak);
-                    (
-                        count,
-                        settings
-                            .charts_per_hour
-                            .max(recent_hourly_charts_max(limits.view, program, day)?.saturating_mul(3)),
-                    )
+                    let busiest = recent_hourly_charts_max(limits.view, program, day)?;
+                    (count, settings.charts_per_hour.max(busiest.saturating_mul(3)))
                 }
                 _ => (charts(), settings.charts_per_hour),
             };
