@@ -47,14 +47,8 @@ impl<'a> RowDecryptor<'a> {
     }
 
     /// Decrypts one version of a patient's demographics.
-    pub fn decrypt_demographics(
-        &self,
-        patient: PatientId,
-        version: u32,
-        frame: &Sealed,
-    ) -> Result<DemographicsContent> {
-        let kind = FrameKind::Demographics;
-        decode_content(&self.decrypt_for_patient(patient, patient.as_bytes(), version, kind, frame)?)
+    pub fn decrypt_demographics(&self, id: PatientId, version: u32, frame: &Sealed) -> Result<DemographicsContent> {
+        decode_content(&self.decrypt_for_patient(id, id.as_bytes(), version, FrameKind::Demographics, frame)?)
     }
 
     /// Decrypts the login and the name of a web app user.

@@ -108,8 +108,8 @@ impl Agenda<'_> {
         let row = rows::patient(self.view(), main)?.ok_or(Error::Damaged)?;
         let open = PatientRegistry::new(self).decrypt_with_duplicates(main, &row)?;
         let who = open.combined.unwrap_or(open.content);
-        let (name, has_died) = (who.display_name().to_owned(), who.day_of_death().is_some());
-        Ok(PatientContact { name, has_died, phones: who.phones })
+        let name = who.display_name().to_owned();
+        Ok(PatientContact { name, has_died: who.day_of_death().is_some(), phones: who.phones })
     }
 
     /// The blocks of a unit's professionals and rooms, each with its reason.

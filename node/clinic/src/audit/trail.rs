@@ -120,7 +120,7 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// `Denied`.
-    pub(crate) async fn authorize_watch(&self, actor: &Actor, unit: Option<UnitId>, modules: &[Module]) -> Result<()> {
+    pub(crate) async fn authorize_watch(&self, actor: &Actor, unit: Option<UnitId>, modules: &[Module]) -> Result {
         let unit = unit.or(actor.unit);
         let wanted = if modules.is_empty() { &WATCHED_MODULES } else { modules };
         let may_see = |module: &Module| is_allowed(actor, *module, Action::Read, unit);

@@ -159,7 +159,7 @@ impl Batches<'_> {
     async fn encrypt_part(&self, actor: &Actor, draft: BatchDraft, caller: &Caller) -> Result<Command> {
         match draft {
             BatchDraft::Write(mut draft) => {
-                HiddenFields::new(self).preserve_hidden_fields(actor, caller.import, &mut draft).await?;
+                HiddenFields::new(self).preserve(actor, caller.import, &mut draft).await?;
                 Ok(Drafts::new(self).build_command(draft).await?.wrap_if_import_write(caller.import))
             }
             BatchDraft::Import(draft) => {

@@ -55,7 +55,7 @@ impl Calls<'_> {
         })
     }
 
-    async fn record_asserted_name(&self, caller: &Caller, name: NoteName) -> Result<()> {
+    async fn record_asserted_name(&self, caller: &Caller, name: NoteName) -> Result {
         let actor = self.this_node_actor(caller);
         let envelope = self.one_time_envelope(actor, Command::NoteName(name));
         let header = RequestHeader { request_id: envelope.request_id, not_after: envelope.not_after };

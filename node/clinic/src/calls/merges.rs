@@ -12,7 +12,7 @@ use plantao_node_rules::{Actor, PatientId, Role, rows};
 
 impl Calls<'_> {
     /// Refuses the merge, and audits the refusal, unless each of the two charts is accessible to this person or still empty.
-    pub(crate) async fn check_merge_grants_no_access(&self, actor: &Actor, merge: &MergePatients) -> Result<()> {
+    pub(crate) async fn check_merge_grants_no_access(&self, actor: &Actor, merge: &MergePatients) -> Result {
         // A person's calls begin in the role of a professional if they have it.
         if merge.undo || actor.via_program.is_none() || actor.role != Role::Clinician {
             return Ok(());

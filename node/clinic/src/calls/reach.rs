@@ -94,7 +94,7 @@ pub(crate) fn program_may_hold_patient_copy(view: &dyn View, actor: &Actor, pati
 
 impl Calls<'_> {
     /// Checks that a program's token permits a write. Other callers pass. A `None` draft is a write that no program may make.
-    pub(crate) async fn check_token_permits_write(&self, caller: &Caller, draft: Option<&Draft>) -> Result<()> {
+    pub(crate) async fn check_token_permits_write(&self, caller: &Caller, draft: Option<&Draft>) -> Result {
         let Some(actor) = self.writing_program_actor(caller).await? else { return Ok(()) };
         let object = match draft {
             // The rule checks the unit of a new patient.
@@ -119,7 +119,7 @@ impl Calls<'_> {
     }
 
     /// As [`Self::check_token_permits_write`], for a new file of this patient, or of a unit if `patient` is `None`.
-    pub async fn check_token_permits_upload(&self, caller: &Caller, patient: Option<PatientId>) -> Result<()> {
+    pub async fn check_token_permits_upload(&self, caller: &Caller, patient: Option<PatientId>) -> Result {
         let Some(actor) = self.writing_program_actor(caller).await? else { return Ok(()) };
         Box::pin(self.check_reach(&actor, Object::Patient(patient.ok_or(Error::Denied)?))).await
     }
@@ -142,7 +142,7 @@ impl Calls<'_> {
 
     /// Checks that the object is within the program's reach. A missing object passes, because its batch creates it or the rules
     /// reject the write.
-    async fn check_reach(&self, actor: &Actor, object: Object) -> Result<()> {
+    async fn check_reach(&self, actor: &Actor, object: Object) -> Result {
         let patient_and_reach = || -> Result<_> {
             let view = self.view();
             let Some(ObjectAccessFacts { patient, .. }) = ObjectAccessFacts::read(view, object)? else {
@@ -161,7 +161,7 @@ impl Calls<'_> {
     }
 
     /// Checks that a program may download the file. Other callers always pass.
-    pub async fn check_token_permits_read(&self, caller: &Caller, file: ImageId) -> Result<()> {
+    pub async fn check_token_permits_read(&self, caller: &Caller, file: ImageId) -> Result {
         let Some(program) = self.calling_program(caller).await? else { return Ok(()) };
         Box::pin(self.authorize_object(&program.actor(), Object::Image(file), ObjectKind::Image)).await.map(drop)
     }

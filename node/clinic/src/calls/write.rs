@@ -3,7 +3,7 @@
 use super::Calls;
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::outbox::{OutboxAcceptResult, OutboxRequests, PreparedWrite};
+use crate::outbox::{AcceptResult, OutboxRequests, PreparedWrite};
 use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope, rejection_as_outcome};
 use crate::pipeline::{Caller, Draft, Result};
 use futures_util::future::BoxFuture;
@@ -16,7 +16,8 @@ impl Calls<'_> {
     /// actor, so that the rules detect a request id that is reused for a different request.
     ///
     /// # Errors
-    /// See [`Error`]. After any error except [`Error::Unknown`], the write has had no effect.
+    /// See [`Error`](crate::pipeline::Error).
+    /// After any error except [`Error::Unknown`](crate::pipeline::Error::Unknown), the write has had no effect.
     pub fn write<'a>(
         &'a self,
         caller: &'a Caller,
@@ -37,7 +38,7 @@ impl Calls<'_> {
             } else {
                 Calls::new(&self.without_forecast()).encrypt_and_propose(prepared, caller.import).await
             };
-            // Building the command may have found a rejection in this node's rows. The caller gets it as an ordinary outcome.
+            // Building the command may find a rejection in this node's rows. The caller gets an ordinary outcome.
             rejection_as_outcome(written)
         })
     }
@@ -45,8 +46,8 @@ impl Calls<'_> {
     /// Puts the write into the outbox if the outbox takes it, and otherwise proposes it.
     pub(crate) async fn send_or_queue(&self, caller: &Caller, prepared: PreparedWrite) -> Result<WriteResult> {
         match OutboxRequests::new(self).queue_if_cut_off(caller, prepared).await? {
-            OutboxAcceptResult::Answered(written) => Ok(written),
-            OutboxAcceptResult::NotQueued(prepared) => {
+            AcceptResult::Answered(written) => Ok(written),
+            AcceptResult::NotQueued(prepared) => {
                 Calls::new(&self.without_forecast()).encrypt_and_propose(*prepared, caller.import).await
             }
         }
@@ -58,7 +59,7 @@ impl Calls<'_> {
         import: Option<ImportId>,
     ) -> Result<WriteResult> {
         let PreparedWrite { header, tag, actor, mut draft } = prepared;
-        HiddenFields::new(self).preserve_hidden_fields(&actor, import, &mut draft).await?;
+        HiddenFields::new(self).preserve(&actor, import, &mut draft).await?;
         let creates_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. });
         let draft_for_resend = creates_key.then(|| Box::new(draft.clone()));
 
@@ -72,8 +73,9 @@ impl Calls<'_> {
         match draft_for_resend {
             Some(draft) if is_key_outdated(&written) => {
                 self.wait_until_applied(written).await?;
-                // The registration is encrypted again, with a key of the current epoch. The first request id keeps its rejection,
-                // so the write gets a new id. A retry by the caller comes here again, and then finds the registration.
+                // The registration is encrypted again, with a key of the current epoch. The first request id keeps its
+                // rejection, so the write gets a new id. A retry by the caller comes here again, and then finds the
+                // registration.
                 let command = Box::pin(Drafts::new(self).build_command(*draft)).await?.wrap_if_import_write(import);
                 let header = RequestHeader { request_id: RequestId::from_bytes(random(self.entropy())), ..header };
                 self.propose(new_envelope(self.node(), header, tag, actor, command)).await

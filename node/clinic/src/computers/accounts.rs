@@ -1,7 +1,7 @@
 //! Creates, checks and decrypts the passwords of the clinic's other computers. `repositories` has their files.
 
 use super::ComputerAccounts;
-use crate::pipeline::frames::FrameBinding;
+use crate::pipeline::frames::{FrameBinding, Plaintext};
 use crate::pipeline::{Draft, Error, Result, content, is_allowed};
 use data_encoding::HEXLOWER;
 use minicbor::{Decode, Encode};
@@ -106,7 +106,7 @@ impl ComputerAccounts<'_> {
     }
 
     /// Records in the audit trail that a computer opens its repository.
-    pub(crate) async fn audit_repository_open(&self, computer: &ComputerRow) -> Result<()> {
+    pub(crate) async fn audit_repository_open(&self, computer: &ComputerRow) -> Result {
         self.audit_read(&computer.actor(), Object::Computer(computer.id), None, Some(1)).await
     }
 
@@ -119,7 +119,7 @@ impl ComputerAccounts<'_> {
         key: &DataKey,
         computer: &ComputerRow,
         frame: &Sealed,
-    ) -> Result<Zeroizing<Vec<u8>>> {
+    ) -> Result<Plaintext> {
         self.decrypt(key, account_frame_binding(computer.unit, &computer.id, FILE_VERSION), frame)
     }
 

@@ -260,11 +260,8 @@ impl Drafts<'_> {
         object: &[u8; 16],
         content: &DirectoryContent,
     ) -> Sealed {
-        self.encrypt(
-            key,
-            unit_binding(unit, object, 1, FrameKind::Directory),
-            &Zeroizing::new(content::encode(content)),
-        )
+        let binding = unit_binding(unit, object, 1, FrameKind::Directory);
+        self.encrypt(key, binding, &Zeroizing::new(content::encode(content)))
     }
 
     fn encrypt_demographics(&self, key: &DataKey, id: PatientId, version: u32, who: &DemographicsContent) -> Sealed {

@@ -39,12 +39,7 @@ impl HiddenFields<'_> {
     }
 
     /// Copies into a draft's new document the stored members that were hidden from its sender. Other drafts stay unchanged.
-    pub(crate) async fn preserve_hidden_fields(
-        &self,
-        actor: &Actor,
-        import: Option<ImportId>,
-        draft: &mut Draft,
-    ) -> Result<()> {
+    pub(crate) async fn preserve(&self, actor: &Actor, import: Option<ImportId>, draft: &mut Draft) -> Result {
         if let Draft::BookingDocument { id, seen_version, document } = draft {
             self.preserve_in_booking(actor, *id, *seen_version, document).await?;
         } else if let Draft::AmendPatient { id, seen_version, content, .. } = draft
@@ -52,7 +47,7 @@ impl HiddenFields<'_> {
         {
             match import {
                 Some(_) => {
-                    self.preserve_in_imported_row(actor, Object::Patient(*id), *seen_version, &mut content.document)?
+                    self.preserve_in_import(actor, Object::Patient(*id), *seen_version, &mut content.document)?
                 }
                 None => self.preserve_in_registration(*id, *seen_version, &mut content.document).await?,
             }
@@ -61,13 +56,13 @@ impl HiddenFields<'_> {
     }
 
     /// Copies into an imported row the hidden columns that it has no value for. The importer cannot see that they are missing.
-    pub(crate) fn preserve_in_imported_row(
+    pub(crate) fn preserve_in_import(
         &self,
         actor: &Actor,
         object: Object,
         seen: u32,
         document: &mut Vec<u8>,
-    ) -> Result<()> {
+    ) -> Result {
         if !hides_columns_from(actor) || seen == 0 {
             return Ok(());
         }
@@ -88,7 +83,7 @@ impl HiddenFields<'_> {
         id: AppointmentId,
         seen_version: u32,
         document: &mut Vec<u8>,
-    ) -> Result<()> {
+    ) -> Result {
         if rows::appointment(self.view(), id)?.is_none_or(|row| row.version < seen_version) {
             self.catch_up().await?;
         }
@@ -103,7 +98,7 @@ impl HiddenFields<'_> {
         if hides_columns_from(actor) { self.preserve_hidden_columns(document, &stored) } else { Ok(()) }
     }
 
-    async fn preserve_in_registration(&self, id: PatientId, version: u32, document: &mut Vec<u8>) -> Result<()> {
+    async fn preserve_in_registration(&self, id: PatientId, version: u32, document: &mut Vec<u8>) -> Result {
         let seen = self.seen_version_row(version, |view, version| rows::patient_version(view, id, version)).await?;
         let Some(seen) = seen else { return Ok(()) };
         let stored = default_if_erased(self.decrypt_demographics(id, version, &seen.content))?;
@@ -111,7 +106,7 @@ impl HiddenFields<'_> {
     }
 
     /// Copies the stored hidden columns into `document`. If there are any and `document` is empty, the stored document is kept.
-    fn preserve_hidden_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<()> {
+    fn preserve_hidden_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result {
         let (mut sent, kept) = (parse_json_members(document), parse_json_members(stored));
         if !columns::restore_hidden(&mut sent, &kept) {
             return Ok(());

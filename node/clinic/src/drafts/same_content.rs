@@ -88,7 +88,8 @@ impl Drafts<'_> {
     }
 }
 
-/// Compares the current version and then the first, because an item that was imported once and amended since is not new.
+/// Compares the current version and then the first, because an item that was imported once and amended since is not
+/// new.
 fn matches_current_or_first(current: u32, matches: impl Fn(u32) -> Result<bool>) -> Result<Option<bool>> {
     Ok(if current == 0 { None } else { Some(matches(current)? || (current != 1 && matches(1)?)) })
 }

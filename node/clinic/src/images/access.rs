@@ -54,7 +54,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// `Denied`.
-    pub(crate) async fn authorize_upload(&self, actor: &Actor, action: Action, row: &UploadRow) -> Result<()> {
+    pub(crate) async fn authorize_upload(&self, actor: &Actor, action: Action, row: &UploadRow) -> Result {
         let actor = &self.actor_permitted_to(actor, row.category().module(), action)?;
         if is_allowed(actor, row.category().module(), action, Some(row.unit)) {
             return Ok(());
@@ -67,11 +67,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn authorize_image_read(
-        &self,
-        actor: &Actor,
-        id: ImageId,
-    ) -> Result<(ImageRow, Option<Rejection>)> {
+    pub(crate) async fn authorize_image(&self, actor: &Actor, id: ImageId) -> Result<(ImageRow, Option<Rejection>)> {
         let row = rows::image(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.unit);
         let patient = row.as_ref().and_then(|row| row.patient);
@@ -92,7 +88,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// The audit entry cannot be written.
-    pub(crate) async fn audit_image_read(&self, actor: &Actor, id: ImageId, row: &ImageRow) -> Result<()> {
+    pub(crate) async fn audit_image_read(&self, actor: &Actor, id: ImageId, row: &ImageRow) -> Result {
         self.audit_read(actor, row.category().audit_object(id), row.patient, Some(1)).await
     }
 

@@ -6,7 +6,7 @@ use plantao_node_store::chunks::ContentType;
 use plantao_node_store::chunks::content_type::describe_detected_type;
 use plantao_text::{Phrase, code, text};
 
-pub type Result<T, E = Error> = std::result::Result<T, E>;
+pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 
 /// Why an upload or a read failed. Each variant calls for a different reaction from the caller.
 #[derive(Debug, thiserror::Error)]

@@ -85,7 +85,7 @@ impl Images {
     /// Checks permissions and consent, and returns the image's row and key.
     pub(super) async fn authorize_read(&self, actor: &Actor, id: ImageId) -> Result<AuthorizedImage> {
         self.requests().require_root_key()?;
-        let (row, blocked) = Files::new(self.requests()).authorize_image_read(actor, id).await?;
+        let (row, blocked) = Files::new(self.requests()).authorize_image(actor, id).await?;
         if let Some(rejection) = blocked {
             return Err(Error::Blocked(rejection));
         }

@@ -53,7 +53,8 @@ impl Images {
     /// Reads the whole image and asks every holder for proofs. The audit trail records a read first.
     ///
     /// # Errors
-    /// See [`Error`]. A chunk that no node returns is not an error, but sets `is_intact` to `false`.
+    /// See [`Error`](crate::images::Error).
+    /// A chunk that no node returns is not an error, but sets `is_intact` to `false`.
     pub async fn verify_image(&self, actor: &Actor, id: ImageId) -> Result<ImageVerification> {
         let authorized = self.authorize_read(actor, id).await?;
         let _permit = wait_for_permit(&self.shared.readers).await?;
@@ -107,7 +108,7 @@ impl Images {
         for batch in all.chunks(CHALLENGE_CHUNKS_MAX) {
             // The holders are challenged before this node reads, so that a copy which the read heals does not count as present.
             let ids: Vec<ChunkId> = batch.iter().map(|(id, _)| *id).collect();
-            let answers = self.challenge_holders(&nonce, &ids, copies).await;
+            let answers = self.challenge(&nonce, &ids, copies).await;
             let mut expected: BTreeMap<ChunkId, [u8; 32]> = BTreeMap::new();
             for (id, is_original) in batch {
                 let Ok(frame) = self.fetch_chunk(*id, &holders).await else {
@@ -137,12 +138,7 @@ impl Images {
         Ok(is_intact && found.as_slice() == content.sha256)
     }
 
-    async fn challenge_holders(
-        &self,
-        nonce: &[u8; 32],
-        ids: &[ChunkId],
-        copies: &[CopyReport],
-    ) -> Vec<Vec<PossessionAnswer>> {
+    async fn challenge(&self, nonce: &[u8; 32], ids: &[ChunkId], copies: &[CopyReport]) -> Vec<Vec<PossessionAnswer>> {
         let challenges = copies.iter().map(|copy| async move {
             let answers = match self.chunks().store() {
                 _ if copy.node != self.node() => self.peers().challenge(copy.node, nonce, ids).await.ok(),

@@ -171,7 +171,7 @@ impl ItemComparer {
         if !may(module, unit) {
             return Ok(denied);
         }
-        let (subject, now) = self.version_and_mark(subject, &query.wanted)?;
+        let (subject, now) = self.read_version(subject, &query.wanted)?;
         let mut finding = ItemComparison { id: subject.id(), ..ItemComparison::default() };
         if now.version != 0 {
             (finding.exists, finding.version) = (true, now.version);
@@ -209,7 +209,7 @@ impl ItemComparer {
             }
             (ImportSubject::Booking(id), ItemToCompare::Booking(booking)) => {
                 self.compare_booking(id, &now, booking, &mut finding)?;
-                if (finding.is_same || was_brought) && self.source_changed_booking_details(id, &now, query)? {
+                if (finding.is_same || was_brought) && self.source_changed_details(id, &now, query)? {
                     (finding.is_same, was_brought) = (false, false);
                 }
             }
@@ -236,11 +236,7 @@ impl ItemComparer {
 
     /// Reads an item's version and import mark at one log index. If another import wrote between the two reads, its change would
     /// look like the staff's.
-    fn version_and_mark(
-        &self,
-        subject: ImportSubject,
-        wanted: &ItemToCompare,
-    ) -> Result<(ImportSubject, VersionAndMark)> {
+    fn read_version(&self, subject: ImportSubject, wanted: &ItemToCompare) -> Result<(ImportSubject, VersionAndMark)> {
         let read = |view: &dyn View| {
             let subject = current_import_subject(view, subject)?;
             let now = match (subject, wanted) {
@@ -271,7 +267,7 @@ impl ItemComparer {
         now: &VersionAndMark,
         query: &ItemQuery,
         finding: &mut ItemComparison,
-    ) -> Result<()> {
+    ) -> Result {
         let Some(row) = rows::patient(self.view(), id)?.filter(|_| now.version != 0) else { return Ok(()) };
         (finding.patient, finding.unit, finding.is_withdrawn) = (Some(id), Some(row.unit), row.withdrawn_at.is_some());
         finding.is_same = matches_imported_or_current(now, |version| {
@@ -311,7 +307,7 @@ impl ItemComparer {
         now: &VersionAndMark,
         query: &ItemQuery,
         finding: &mut ItemComparison,
-    ) -> Result<()> {
+    ) -> Result {
         let row = rows::record(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Record))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
         finding.is_withdrawn = row.withdrawn_in.is_some();
@@ -343,7 +339,7 @@ impl ItemComparer {
         Ok(similar)
     }
 
-    fn compare_consent(&self, id: ConsentId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<()> {
+    fn compare_consent(&self, id: ConsentId, query: &ItemQuery, finding: &mut ItemComparison) -> Result {
         let both = rows::consent(self.view(), id)?.zip(rows::consent_version(self.view(), id, 1)?);
         let (row, first) = both.ok_or(Error::NotFound(ObjectKind::Consent))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
@@ -370,7 +366,7 @@ impl ItemComparer {
     }
 
     /// A block that the staff removed is reported as withdrawn, not as missing, or each nightly import would bring it back.
-    fn compare_block(&self, now: &VersionAndMark, wanted: &ItemToCompare, finding: &mut ItemComparison) -> Result<()> {
+    fn compare_block(&self, now: &VersionAndMark, wanted: &ItemToCompare, finding: &mut ItemComparison) -> Result {
         let (Some(UnversionedMarkDetail::Block(written)), ItemToCompare::Block { resource, during, reason }) =
             (&now.mark.detail, wanted)
         else {
@@ -394,7 +390,7 @@ impl ItemComparer {
         now: &VersionAndMark,
         wanted: &ImportedBooking,
         finding: &mut ItemComparison,
-    ) -> Result<()> {
+    ) -> Result {
         let row = rows::appointment(self.view(), id)?.filter(|_| now.version != 0);
         if let Some(row) = &row {
             (finding.patient, finding.unit, finding.slot) = (Some(row.patient), Some(row.slot.unit), Some(row.slot));
@@ -429,12 +425,7 @@ impl ItemComparer {
 
     /// Whether the source has changed the details of a booking. If staff have also changed the booking, no update applies the
     /// details and nobody can by hand, so the difference counts only until the booking is over.
-    fn source_changed_booking_details(
-        &self,
-        id: AppointmentId,
-        now: &VersionAndMark,
-        query: &ItemQuery,
-    ) -> Result<bool> {
+    fn source_changed_details(&self, id: AppointmentId, now: &VersionAndMark, query: &ItemQuery) -> Result<bool> {
         if query.sha256.is_empty() {
             return Ok(false);
         }
@@ -458,7 +449,7 @@ impl ItemComparer {
         resource: Resource,
         during: Interval,
         holders: &mut Vec<SlotHolder>,
-    ) -> Result<()> {
+    ) -> Result {
         let view = self.view();
         // Blocks come first, because an encaixe cannot resolve them either and the list may be truncated.
         for block in agenda::overlapping_blocks(view, resource, during)?.into_iter().take(HOLDERS_MAX) {

@@ -27,12 +27,7 @@ const ALIKE_MAX: usize = 32;
 impl Imports<'_> {
     /// # Errors
     /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
-    pub(crate) async fn hold_for_review(
-        &self,
-        actor: &Actor,
-        import: ImportId,
-        drafts: Vec<HeldItemDraft>,
-    ) -> Result<()> {
+    pub(crate) async fn hold_for_review(&self, actor: &Actor, import: ImportId, drafts: Vec<HeldItemDraft>) -> Result {
         let _permit = self.acquire_permit()?;
         self.authorize_import(actor).await?;
         let requests = self.without_forecast();
@@ -54,7 +49,7 @@ impl Imports<'_> {
             match rows::record(self.view(), key.item)? {
                 Some(row)
                     if row.patient == key.patient
-                        && self.any_version_matches(key.item, &row, &|had| had == plain.document)? =>
+                        && self.any_version(key.item, &row, &|had| had == plain.document)? =>
                 {
                     return Ok(None);
                 }
@@ -86,12 +81,7 @@ impl Imports<'_> {
     }
 
     /// Whether any version of a record satisfies `is_wanted`.
-    fn any_version_matches(
-        &self,
-        id: RecordId,
-        row: &rows::RecordRow,
-        is_wanted: &dyn Fn(&[u8]) -> bool,
-    ) -> Result<bool> {
+    fn any_version(&self, id: RecordId, row: &rows::RecordRow, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<bool> {
         for version in 1..=row.version {
             if is_wanted(&self.decrypt_record(id, row.clone(), version)?.document) {
                 return Ok(true);
@@ -101,7 +91,7 @@ impl Imports<'_> {
     }
 
     pub(super) fn has_fingerprint(&self, id: RecordId, row: &rows::RecordRow, wanted: &[u8]) -> Result<bool> {
-        self.any_version_matches(id, row, &|document| fingerprint(document) == wanted)
+        self.any_version(id, row, &|document| fingerprint(document) == wanted)
     }
 
     /// Returns the records of one registration with this kind and time, except those that an import has undone.
@@ -154,7 +144,7 @@ impl Imports<'_> {
     ///
     /// # Errors
     /// The caller may not decide one of the items, or a write has an unknown outcome. Earlier writes stay in effect.
-    pub(crate) async fn resolve_held(&self, actor: &Actor, verdict: HeldVerdict, keys: Vec<HeldItemKey>) -> Result<()> {
+    pub(crate) async fn resolve_held(&self, actor: &Actor, verdict: HeldVerdict, keys: Vec<HeldItemKey>) -> Result {
         let _permit = self.acquire_permit()?;
         let rights = self.authorize_import(actor).await?;
         let mut commands = Vec::new();
@@ -172,7 +162,7 @@ impl Imports<'_> {
 
     /// Proposes the commands, and returns once this node has applied them. A rejection because the patient was erased or
     /// withdrawn meanwhile is ignored.
-    pub(super) async fn propose_held_commands(&self, actor: &Actor, commands: Vec<Command>) -> Result<()> {
+    pub(super) async fn propose_held_commands(&self, actor: &Actor, commands: Vec<Command>) -> Result {
         let answers = self.without_forecast().propose_all_and_wait(*actor, commands).await?;
         answers.into_iter().try_for_each(|written| match written.outcome {
             Outcome::Rejected(Rejection::PatientErased | Rejection::PatientWithdrawn) => Ok(()),

@@ -55,13 +55,13 @@ impl Imports<'_> {
         import: ImportId,
         drafts: Vec<ImportOriginDraft>,
         erased: ForeignErasures<'_>,
-    ) -> Result<()> {
+    ) -> Result {
         let _permit = self.acquire_permit()?;
         self.authorize_import(actor).await?;
         let mut commands = Vec::new();
         for draft in drafts {
-            let ImportOriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } =
-                draft;
+            let ImportOriginDraft { subject, source, label, brought, is_withdrawn, .. } = draft;
+            let ImportOriginDraft { is_changed_by_staff, is_superseded, .. } = draft;
             let label = label.map(|label| self.with_keys(|| self.keyring().derive_patient_id(&label))).transpose()?;
             let (subject, label) = match (subject, label) {
                 (ImportSubject::Record(_), Some(id)) if is_withdrawn => {

@@ -84,7 +84,7 @@ impl Imports<'_> {
         };
         if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
             let object = Object::Appointment(*id);
-            HiddenFields::new(self).preserve_in_imported_row(actor, object, *seen_version, document)?;
+            HiddenFields::new(self).preserve_in_import(actor, object, *seen_version, document)?;
         }
         let action = if matches!(draft, ImportDraft::Put { .. }) { ImportAction::Write } else { ImportAction::Retract };
         match self.import_command(draft).await {
@@ -123,11 +123,11 @@ impl Imports<'_> {
                         is_changed.then(|| self.encrypt_text(&key, next, &texts[kind]))
                     }),
                     overlap: Drafts::new(self).encrypt_overlap_reason(slot.unit, id, encaixe_reason).await?,
-                    tokens: SearchTokens::new(self).document_tokens(if is_first || is_later {
-                        &document
+                    tokens: if is_first || is_later {
+                        SearchTokens::new(self).document_tokens(&document)?
                     } else {
-                        &[]
-                    })?,
+                        None
+                    },
                     content: if is_first { self.encrypt(&key, binding(1), &document) } else { Sealed::default() },
                     document: is_later.then(|| self.encrypt(&key, next, &document)),
                 }))

@@ -114,8 +114,7 @@ fn segment_path(directory: &Path, first: u64) -> PathBuf {
 /// Formats the file `id`: the id and its CRC-32 in hexadecimal. Every entry is bound to the id, so with a damaged id no entry
 /// would decrypt, and all would look like a torn tail.
 fn id_text(id: JournalId) -> String {
-    let id = id.to_string();
-    format!("{id} {:08x}\n", crc32fast::hash(id.as_bytes()))
+    with_checksum(&id.to_string())
 }
 
 fn parse_id(text: &[u8]) -> Option<JournalId> {
@@ -124,8 +123,11 @@ fn parse_id(text: &[u8]) -> Option<JournalId> {
 }
 
 fn audit_position_text(sequence: u64) -> String {
-    let sequence = format!("{sequence:016x}");
-    format!("{sequence} {:08x}\n", crc32fast::hash(sequence.as_bytes()))
+    with_checksum(&format!("{sequence:016x}"))
+}
+
+fn with_checksum(text: &str) -> String {
+    format!("{text} {:08x}\n", crc32fast::hash(text.as_bytes()))
 }
 
 fn parse_audit_position(text: &[u8]) -> Option<u64> {
@@ -329,8 +331,9 @@ impl Segments {
         }
         let mut segments = VecDeque::new();
         for notes in renumbered.chunks(MOVED_NOTES_PER_SEGMENT) {
-            let (Some(first), Some(last)) = (notes.first(), notes.last()) else { continue };
-            let (first_sequence, last_sequence) = (first.sequence, last.sequence);
+            let mut sequences = notes.iter().map(|note| note.sequence);
+            let Some(first_sequence) = sequences.next() else { continue };
+            let last_sequence = sequences.next_back().unwrap_or(first_sequence);
             let path = segment_path(&self.directory, first_sequence);
             let bytes: Vec<u8> = notes.iter().flat_map(|note| encode_record(note, &self.cipher)).collect();
             write_durably(&renumbered_path(&self.directory, first_sequence, sequence), &bytes)?;

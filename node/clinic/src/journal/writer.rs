@@ -22,7 +22,7 @@ pub(super) fn start_writer(
     requests: mpsc::Receiver<WriteRequest>,
 ) -> io::Result<()> {
     let work = move |group: &mut Vec<WriteRequest>| {
-        if catch_unwind(AssertUnwindSafe(|| append_batch_and_answer(&segments, &backlog, group))).is_err() {
+        if catch_unwind(AssertUnwindSafe(|| append_group(&segments, &backlog, group))).is_err() {
             // After a panic the journal's state is unknown. The waiting callers get an error, and the node stops.
             backlog.send_modify(|backlog| backlog.broken = true);
             group.clear();
@@ -31,11 +31,7 @@ pub(super) fn start_writer(
     QueueWorker::start("journal", requests, GROUP_MAX, work).map(drop)
 }
 
-fn append_batch_and_answer(
-    segments: &Mutex<Segments>,
-    backlog: &watch::Sender<JournalProgress>,
-    group: &mut Vec<WriteRequest>,
-) {
+fn append_group(segments: &Mutex<Segments>, backlog: &watch::Sender<JournalProgress>, group: &mut Vec<WriteRequest>) {
     let mut segments = segments.lock().unwrap_or_else(PoisonError::into_inner);
     if segments.is_full() {
         for request in group.drain(..) {

@@ -41,7 +41,7 @@ pub(crate) struct PreparedWrite {
     pub(crate) draft: Draft,
 }
 
-pub(crate) enum OutboxAcceptResult {
+pub(crate) enum AcceptResult {
     Answered(WriteResult),
     /// The outbox did not take the write, so it goes to the log like any other.
     NotQueued(Box<PreparedWrite>),
@@ -49,16 +49,12 @@ pub(crate) enum OutboxAcceptResult {
 
 impl OutboxRequests<'_> {
     /// Puts the write into the outbox if its caller opts in, and this node is cut off or is still delivering earlier requests.
-    pub(crate) async fn queue_if_cut_off(
-        &self,
-        caller: &Caller,
-        prepared: PreparedWrite,
-    ) -> Result<OutboxAcceptResult> {
+    pub(crate) async fn queue_if_cut_off(&self, caller: &Caller, prepared: PreparedWrite) -> Result<AcceptResult> {
         if !caller.accepts_provisional {
-            return Ok(OutboxAcceptResult::NotQueued(Box::new(prepared)));
+            return Ok(AcceptResult::NotQueued(Box::new(prepared)));
         }
         if let Some(written) = self.answer_for_retry(prepared.header.request_id, prepared.tag)? {
-            return Ok(OutboxAcceptResult::Answered(written));
+            return Ok(AcceptResult::Answered(written));
         }
         if !self.with_view_for(caller).skips_leader() {
             return self.decline_to_queue(prepared);
@@ -72,27 +68,27 @@ impl OutboxRequests<'_> {
     }
 
     /// Fails at once instead of waiting for a leader, if the caller opts in and this node is cut off.
-    pub fn require_majority(&self, caller: &Caller) -> Result<()> {
+    pub fn require_majority(&self, caller: &Caller) -> Result {
         let is_cut_off = self.with_view_for(caller).skips_leader() && self.majority().is_cut_off();
         if is_cut_off { Err(Error::NeedsMajority) } else { Ok(()) }
     }
 
     /// Passes a write on to the log. It translates the version first, because a form may still carry a provisional version whose
     /// request has been delivered.
-    fn decline_to_queue(&self, mut prepared: PreparedWrite) -> Result<OutboxAcceptResult> {
+    fn decline_to_queue(&self, mut prepared: PreparedWrite) -> Result<AcceptResult> {
         if let Some(((_, object), seen)) = prepared.draft.action_and_object().zip(prepared.draft.seen_version())
             && let Some(maker) = self.request_of_version(object, seen)
             && let Some(version) = self.without_forecast().version_produced_by_request(maker)?
         {
             prepared.draft.set_seen_version(version);
         }
-        Ok(OutboxAcceptResult::NotQueued(Box::new(prepared)))
+        Ok(AcceptResult::NotQueued(Box::new(prepared)))
     }
 
-    async fn accept_write(&self, prepared: PreparedWrite, certificate: String) -> Result<OutboxAcceptResult> {
+    async fn accept_write(&self, prepared: PreparedWrite, certificate: String) -> Result<AcceptResult> {
         let _accepting = self.outbox().accept_lock.lock().await;
         if let Some(written) = self.answer_for_retry(prepared.header.request_id, prepared.tag)? {
-            return Ok(OutboxAcceptResult::Answered(written));
+            return Ok(AcceptResult::Answered(written));
         }
         let (state, unit) = self.outbox_state()?;
         let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.decline_to_queue(prepared) };
@@ -111,7 +107,7 @@ impl OutboxRequests<'_> {
             };
         }
         match answer {
-            Some(written) => Ok(OutboxAcceptResult::Answered(written)),
+            Some(written) => Ok(AcceptResult::Answered(written)),
             None if self.majority().is_cut_off() => Err(Error::NeedsMajority),
             None => self.decline_to_queue(prepared),
         }
@@ -133,8 +129,8 @@ impl OutboxRequests<'_> {
         if let Draft::Patient { content, .. } = &mut draft {
             content.clear_empty_fields();
         }
-        let after = self.translate_provisional_version(forecast, object, &mut draft)?;
-        HiddenFields::new(self).preserve_hidden_fields(&actor, None, &mut draft).await?;
+        let after = self.translate_version(forecast, object, &mut draft)?;
+        HiddenFields::new(self).preserve(&actor, None, &mut draft).await?;
         let mut request =
             new_envelope(self.node(), header, tag, actor, Drafts::new(self).build_command(draft.clone()).await?);
         self.choose_role(&mut request)?;
@@ -192,12 +188,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Translates the draft's provisional version into the forecast's number. Returns the request that created this version.
-    fn translate_provisional_version(
-        &self,
-        forecast: &Forecast,
-        object: Object,
-        draft: &mut Draft,
-    ) -> Result<Option<RequestId>> {
+    fn translate_version(&self, forecast: &Forecast, object: Object, draft: &mut Draft) -> Result<Option<RequestId>> {
         let Some(seen) = draft.seen_version() else { return Ok(None) };
         if seen >= VERSION_MIN {
             let maker = self.request_of_version(object, seen);
@@ -252,7 +243,7 @@ impl OutboxRequests<'_> {
         }))
     }
 
-    fn check_outbox_room(&self, entry: &OutboxEntry) -> Result<()> {
+    fn check_outbox_room(&self, entry: &OutboxEntry) -> Result {
         let queue = self.outbox().queue();
         let why = match entry.is_change() {
             true if self.has_bad_disk() => Phrase("request-on-disk-full-or-fails"),

@@ -119,7 +119,7 @@ impl OutboxDeliverer {
         self.requests.consensus().reachability().set_has_undelivered_work(has_work, Instant::now().into_std());
     }
 
-    async fn refresh_forecast(&mut self) -> Result<()> {
+    async fn refresh_forecast(&mut self) -> Result {
         let (forecast, is_drained) = {
             let queue = self.requests.outbox().queue();
             (queue.forecast.clone(), queue.requests.is_empty())
@@ -140,7 +140,7 @@ impl OutboxDeliverer {
     }
 
     /// Proposes the first waiting requests as one batch, if there are several that can go together.
-    async fn send_first_batch(&mut self) -> Result<()> {
+    async fn send_first_batch(&mut self) -> Result {
         let requests = self.requests.clone();
         let first = Vec::from_iter(requests.outbox().queue().requests.values().take(Batch::PARTS_MAX).cloned());
         let mut room = EntryBudget::default();
@@ -200,17 +200,17 @@ impl OutboxDeliverer {
     }
 
     /// Delivers one request, and returns once this node's rows have its result.
-    async fn deliver_request(&mut self, waiting: &Arc<QueuedEntry>, entry: &OutboxEntry) -> Result<()> {
+    async fn deliver_request(&mut self, waiting: &Arc<QueuedEntry>, entry: &OutboxEntry) -> Result {
         let requests = self.requests.clone();
         let outbox = OutboxRequests::new(&requests);
         let draft = match self.draft_with_real_version(entry)? {
             Ok(draft) => draft,
             Err(failed) => {
-                let verdict = outbox.hold_dependent_as_pending(entry, failed)?;
+                let verdict = outbox.hold_dependent(entry, failed)?;
                 return outbox.record_verdict(&self.identity, entry, verdict).await;
             }
         };
-        let decision = match self.get_or_propose_decision(waiting, entry, &draft).await {
+        let decision = match self.obtain_decision(waiting, entry, &draft).await {
             Err(error) if error.is_permanent() => RuleDecision::Refused { code: error.code() },
             other => other?,
         };
@@ -225,7 +225,7 @@ impl OutboxDeliverer {
         outbox.record_verdict(&self.identity, entry, verdict).await
     }
 
-    async fn get_or_propose_decision(
+    async fn obtain_decision(
         &mut self,
         waiting: &QueuedEntry,
         entry: &OutboxEntry,
@@ -291,7 +291,7 @@ impl OutboxDeliverer {
     }
 
     /// Announces this node's home unit. Other nodes must know it, to warn before they book for that unit.
-    async fn announce_served_unit(&self) -> Result<()> {
+    async fn announce_served_unit(&self) -> Result {
         let requests = &self.requests;
         let view = &**self.requests.state();
         let named = requests.outbox().settings.unit.as_deref();
@@ -316,7 +316,7 @@ impl OutboxRequests<'_> {
         }
     }
 
-    pub(crate) fn count_delivered(&self, entry: &OutboxEntry) -> Result<()> {
+    pub(crate) fn count_delivered(&self, entry: &OutboxEntry) -> Result {
         let result = rows::delivery_result(&**self.state(), entry.origin.request)?.ok_or(Error::Unknown)?;
         let round = &mut self.outbox().majority_contact().round;
         match result.state {

@@ -47,7 +47,7 @@ impl OutboxRequests<'_> {
     ///
     /// # Errors
     /// The directory cannot be read, or this node does not have its keys and rows yet.
-    pub async fn load_outbox(&self) -> Result<()> {
+    pub async fn load_outbox(&self) -> Result {
         let accept_lock = self.outbox().accept_lock.lock().await;
         let requests = self.requests.clone();
         let unqueued =
@@ -121,7 +121,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
-    pub(super) async fn maintain_outbox_files(&self) -> Result<()> {
+    pub(super) async fn maintain_outbox_files(&self) -> Result {
         let is_failing = self.outbox().files.mirror_state() == MirrorState::Failing
             && self.outbox().queue().take_mirror_retry_turn();
         let has_more = is_failing && self.outbox().with_files_blocking(OutboxFiles::resync_mirror).await?;
@@ -133,7 +133,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Sets aside each file that cannot be decrypted, and opens a pending item which says that work may be lost.
-    pub(super) async fn report_damaged_files(&self, identity: &Identity) -> Result<()> {
+    pub(super) async fn report_damaged_files(&self, identity: &Identity) -> Result {
         let Some(name) = self.outbox().queue().damaged.first().copied() else { return Ok(()) };
         let view = &**self.state();
         let now = self.consensus().cluster_time();
@@ -157,7 +157,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Removes an entry from the outbox once the cluster has its result.
-    pub(crate) async fn remove_delivered(&self, waiting: &Arc<QueuedEntry>) -> Result<()> {
+    pub(crate) async fn remove_delivered(&self, waiting: &Arc<QueuedEntry>) -> Result {
         let name = waiting.file_name();
         let request = waiting.entry.origin.request;
         let parts = waiting.entry.file().map_or(0, |file| file.part_count());

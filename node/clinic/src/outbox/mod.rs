@@ -30,7 +30,7 @@ pub use plantao_node_store::outbox::MirrorState;
 pub use report::{EntrySummary, OutboxReport, RequestState};
 pub use verdict::lost_work_commands;
 
-pub(super) use accept::{OutboxAcceptResult, PreparedWrite};
+pub(super) use accept::{AcceptResult, PreparedWrite};
 pub(crate) use parts::FileParts;
 
 use crate::pipeline::handle;

@@ -114,13 +114,13 @@ impl OutboxRequests<'_> {
     }
 
     /// Writes one part. Part 0 restarts the file.
-    pub(crate) async fn write_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result<()> {
+    pub(crate) async fn write_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result {
         let _accepting = self.outbox().accept_lock.lock().await;
         self.store_part(parts, number, plaintext).await
     }
 
     /// Writes one part. The caller must hold `accept_lock`.
-    pub(super) async fn store_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result<()> {
+    pub(super) async fn store_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result {
         let is_waiting = self.outbox().queue().get(parts.request).is_some();
         if is_waiting || (number > 0 && number != self.next_missing_part(parts)) {
             return Err(Error::Busy);
@@ -138,7 +138,7 @@ impl OutboxRequests<'_> {
         Ok(())
     }
 
-    async fn check_room_for_file(&self, parts: &FileParts) -> Result<()> {
+    async fn check_room_for_file(&self, parts: &FileParts) -> Result {
         let free_bytes = self.outbox().with_files_blocking(|files| files.free_bytes()).await?;
         let queue = self.outbox().queue();
         let arriving =
@@ -210,7 +210,7 @@ impl OutboxRequests<'_> {
         };
         let waiting = self.append_entry(entry).await?;
         self.outbox().queue().arrivals.remove(&request);
-        let shown = outbox.add_file_to_forecast(&forecast, &waiting, &file).await;
+        let shown = outbox.replay_file(&forecast, &waiting, &file).await;
         self.enqueue_with_forecast(&forecast, &waiting);
         shown.map(|()| stored_answer(&waiting)).map_err(|_| Error::Unknown)
     }
@@ -228,7 +228,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Marks a file as held or approved. A held file leaves the lists, and an approved file returns to them.
-    pub(crate) async fn set_file_held(&self, waiting: &QueuedEntry, is_held: bool) -> Result<()> {
+    pub(crate) async fn set_file_held(&self, waiting: &QueuedEntry, is_held: bool) -> Result {
         if waiting.set_held(is_held) { self.rebuild_forecast().await } else { Ok(()) }
     }
 

@@ -19,7 +19,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Builds a new forecast on the current rows. Requests are still accepted meanwhile, and are added at the end.
-    pub(crate) async fn rebuild_forecast(&self) -> Result<()> {
+    pub(crate) async fn rebuild_forecast(&self) -> Result {
         let _building = self.outbox().forecast_lock.lock().await;
         let forecast = self.empty_forecast();
         let requests = self.with_forecast(&forecast);
@@ -45,10 +45,10 @@ impl OutboxRequests<'_> {
 
     /// Applies a waiting request to a new forecast. A request that the rules now reject is left out; it stays in the outbox, and
     /// its delivery decides.
-    pub(crate) async fn replay_request(&self, forecast: &Forecast, waiting: &QueuedEntry) -> Result<()> {
+    pub(crate) async fn replay_request(&self, forecast: &Forecast, waiting: &QueuedEntry) -> Result {
         let entry = &waiting.entry;
         let replayed = match &entry.work {
-            OutboxWork::File(file) => self.add_file_to_forecast(forecast, waiting, file).await,
+            OutboxWork::File(file) => self.replay_file(forecast, waiting, file).await,
             OutboxWork::Request(draft) => self.predict_delivery(entry, draft).await.map(|foreseen| {
                 foreseen
                     .into_iter()
@@ -93,12 +93,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Adds a waiting file to the forecast. A held file appears in no list, but the deciding person can read it by its id.
-    pub(crate) async fn add_file_to_forecast(
-        &self,
-        forecast: &Forecast,
-        waiting: &QueuedEntry,
-        file: &WaitingFile,
-    ) -> Result<()> {
+    pub(crate) async fn replay_file(&self, forecast: &Forecast, waiting: &QueuedEntry, file: &WaitingFile) -> Result {
         let id = file.image.image;
         if rows::image(self.view(), id)?.is_some() {
             return Ok(());
@@ -113,7 +108,7 @@ impl OutboxRequests<'_> {
         let mut image = file.image.clone();
         let owner = file.image.owner();
         let key = self.key_of_owner(owner).await?;
-        image.content = self.encrypt_image_metadata(&key, owner, image.image, &file.content);
+        image.content = self.encrypt_image_metadata(&key, &image, &file.content);
         let found = self.encrypt_image_digests(&key, owner, image.image, &file.digests);
         let row = image.forecast_row(entry.actor.id, entry.origin.made_at, found);
         Ok(rows::ImageRow { thumbnail: file.thumbnail_bytes.is_some(), ..row })

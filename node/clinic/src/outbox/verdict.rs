@@ -51,11 +51,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Holds a request that builds on the version of a request that failed.
-    pub(super) fn hold_dependent_as_pending(
-        &self,
-        entry: &OutboxEntry,
-        failed: Option<DeliveryState>,
-    ) -> Result<DeliveryVerdict> {
+    pub(super) fn hold_dependent(&self, entry: &OutboxEntry, failed: Option<DeliveryState>) -> Result<DeliveryVerdict> {
         let has_left = has_lost_access(&**self.state(), &entry.actor, &entry.origin.certificate)?;
         let rejection = if has_left { Rejection::NeedsApproval } else { Rejection::StaleVersion { current: 0 } };
         let joins = if let Some(DeliveryState::Held { pending, .. }) = failed { Some(pending) } else { None };
@@ -167,7 +163,7 @@ impl OutboxRequests<'_> {
         identity: &Identity,
         entry: &OutboxEntry,
         verdict: DeliveryVerdict,
-    ) -> Result<()> {
+    ) -> Result {
         let earlier = rows::delivery_result(&**self.state(), entry.origin.request)?;
         let is_after_approval =
             entry.file().is_some() && earlier.is_some_and(|row| row.state == DeliveryState::Resolved);
@@ -185,7 +181,7 @@ impl OutboxRequests<'_> {
         node: NodeId,
         unit: UnitId,
         period: Interval,
-    ) -> Result<()> {
+    ) -> Result {
         let note = lost_work_note(lost_outbox_item_id(node), Object::Node(node), unit, period);
         self.propose_delivery_note(identity, note).await
     }
@@ -196,7 +192,7 @@ impl OutboxRequests<'_> {
         Ok(rows::delivery_result(&**self.state(), lost_outbox_item_id(node))?.is_some())
     }
 
-    pub(super) async fn propose_delivery_note(&self, identity: &Identity, note: NoteDelivery) -> Result<()> {
+    pub(super) async fn propose_delivery_note(&self, identity: &Identity, note: NoteDelivery) -> Result {
         self.propose_confirmed(node_actor(identity), Command::NoteDelivery(note)).await.map(drop)
     }
 }

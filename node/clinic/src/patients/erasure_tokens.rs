@@ -37,7 +37,7 @@ impl PatientRegistry<'_> {
     ///
     /// # Errors
     /// This person was erased, or the caller is not a program.
-    pub fn check_person_not_erased(&self, actor: &Actor, content: &DemographicsContent) -> Result<()> {
+    pub fn check_person_not_erased(&self, actor: &Actor, content: &DemographicsContent) -> Result {
         if program(self.view(), actor.id)?.is_none() {
             return Err(self.rejected(Rejection::Denied));
         }

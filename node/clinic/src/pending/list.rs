@@ -204,17 +204,13 @@ impl PendingItems<'_> {
 
     /// Finds the booking or block that occupies the wanted slot. It checks the patient first, because the unit and the cluster
     /// may have made the same booking.
-    pub(crate) fn find_slot_holder(
-        &self,
-        item: &PendingRow,
-        requested_booking: &RequestedBooking,
-    ) -> Result<Option<SlotHolder>> {
+    pub(crate) fn find_slot_holder(&self, item: &PendingRow, wanted: &RequestedBooking) -> Result<Option<SlotHolder>> {
         let view = self.view();
-        let slot = requested_booking.slot;
-        let patients = rows::merged_registrations(view, requested_booking.patient)?.into_iter().map(Resource::Patient);
+        let slot = wanted.slot;
+        let patients = rows::merged_registrations(view, wanted.patient)?.into_iter().map(Resource::Patient);
         let resources = patients.chain([Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)]);
-        for resource in resources.filter(|_| requested_booking.holds_slot()) {
-            let other = agenda::first_overlapping_booking(view, resource, slot.interval, Some(requested_booking.id))?;
+        for resource in resources.filter(|_| wanted.holds_slot()) {
+            let other = agenda::first_overlapping_booking(view, resource, slot.interval, Some(wanted.id))?;
             if let Some(row) = other.map(|entry| rows::appointment(view, entry.appointment)).transpose()?.flatten() {
                 let is_own = row.slot.unit == item.unit;
                 let name = is_own.then(|| default_if_erased(Agenda::new(self).contact_of(row.patient))).transpose()?;

@@ -71,7 +71,7 @@ impl PendingItems<'_> {
         header: RequestHeader,
         item: &PendingRow,
         resolution: PendingResolution,
-    ) -> Result<()> {
+    ) -> Result {
         let steps = rows::pending_requests(self.view(), item.id)?;
         let steps: Vec<OutboxEntry> =
             steps.iter().map(|step| self.decrypt_pending_step(step)).collect::<Result<_, _>>()?;
@@ -82,7 +82,7 @@ impl PendingItems<'_> {
             if let Some((_, object)) = draft.action_and_object() {
                 draft.set_seen_version(version_and_patient(self.view(), object)?.map_or(0, |(version, _)| version));
             }
-            let actor = self.original_author_of_arrival(item, &steps, &draft)?.unwrap_or(actor);
+            let actor = self.author_of_arrival(item, &steps, &draft)?.unwrap_or(actor);
             let request_id = derived_request_id("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
             let tag = self.content_tag(&actor, "ResolvePending", request_id.as_bytes())?;
             let prepared = PreparedWrite { header: RequestHeader { request_id, ..header }, tag, actor, draft };
@@ -94,12 +94,7 @@ impl PendingItems<'_> {
 
     /// Returns the original author of a check-in, who stays its author unless they lack the permission. If the deciding
     /// professional were the author, the check-in would not give them access to the chart.
-    fn original_author_of_arrival(
-        &self,
-        item: &PendingRow,
-        steps: &[OutboxEntry],
-        draft: &Draft,
-    ) -> Result<Option<Actor>> {
+    fn author_of_arrival(&self, item: &PendingRow, steps: &[OutboxEntry], draft: &Draft) -> Result<Option<Actor>> {
         let Draft::ChangeState { id, state: Arrived, .. } = draft else { return Ok(None) };
         let unit = rows::appointment(self.view(), *id)?.map(|row| row.slot.unit);
         let step = steps.iter().rfind(|step| matches!(step.draft(), Some(Draft::ChangeState { state: Arrived, .. })));

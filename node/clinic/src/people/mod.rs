@@ -58,8 +58,9 @@ impl People<'_> {
             let mut reason = Vec::new();
             if row.reviewed_by.is_none() {
                 self.audit_read(actor, Object::Person(row.actor.id), Some(row.patient), Some(0)).await?;
-                let (object, kind) = (row.patient.as_bytes(), FrameKind::Reason);
-                let text = self.decrypt_for_patient(row.patient, object, EMERGENCY_VERSION, kind, &row.reason);
+                let object = row.patient.as_bytes();
+                let text =
+                    self.decrypt_for_patient(row.patient, object, EMERGENCY_VERSION, FrameKind::Reason, &row.reason);
                 reason = default_if_erased(text)?;
             }
             let name = self.profiles().name_of(row.actor.id)?;

@@ -237,7 +237,7 @@ impl People<'_> {
         secrets.matching_totp_step(code, self.consensus().corrected_clock_time().millis())
     }
 
-    fn check_new_password(&self, row: &PersonRow, password: &str) -> Result<()> {
+    fn check_new_password(&self, row: &PersonRow, password: &str) -> Result {
         let profile = self.profiles().decrypt_profile(row)?;
         if is_password_guessable(password, &format!("{} {}", profile.login, profile.name)) {
             return Err(Error::Invalid { field: "password", why: Phrase("request-too-easy-to-guess") });

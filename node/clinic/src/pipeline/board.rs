@@ -51,7 +51,7 @@ impl ReplicatedFactTopic {
     }
 
     /// Writes the fact if it has changed. An empty text withdraws the fact.
-    pub async fn post(self, title: String, requests: &Requests, identity: &Identity) -> Result<()> {
+    pub async fn post(self, title: String, requests: &Requests, identity: &Identity) -> Result {
         let topic = self.row_topic();
         let now = requests.consensus().cluster_time();
         let stored = rows::incident(requests.view(), &topic)?;

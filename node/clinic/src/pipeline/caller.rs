@@ -40,7 +40,7 @@ impl Caller {
     }
 
     /// Refuses every caller except the web app, because only the web app may handle passwords and sessions.
-    pub fn check_is_web_app(&self) -> Result<()> {
+    pub fn check_is_web_app(&self) -> Result {
         if self.leaf.identity.role() == Some(ClientRole::Web) { Ok(()) } else { Err(Error::Denied) }
     }
 }

@@ -5,7 +5,7 @@ use plantao_net::time::format_rfc3339;
 use plantao_node_rules::{ClusterTime, Rejection, ViewFault};
 use plantao_text::{Phrase, code, text};
 
-pub type Result<T, E = Error> = std::result::Result<T, E>;
+pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 
 /// Why a request failed. Each variant calls for a different reaction from the caller.
 #[derive(Debug, thiserror::Error)]
@@ -143,7 +143,7 @@ impl Error {
         )
     }
 
-    /// Whether an election or a lost link explains the error. Background tasks retry after such errors without a warning.
+    /// Whether an election or a lost link explains the error. Background tasks then retry without a warning.
     pub(crate) const fn is_transient(&self) -> bool {
         matches!(self, Self::Unavailable { .. } | Self::Busy | Self::Unknown)
     }

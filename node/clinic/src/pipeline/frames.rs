@@ -3,6 +3,7 @@
 use super::content;
 use super::content::{DemographicsContent, DirectoryContent, SCHEMA};
 use crate::pipeline::{Error, ImageContent, ImageDigests, Requests, Result};
+use plantao_node_rules::clinic::images::NewImage;
 use plantao_node_rules::command::Sealed;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImageRow, KeyOwner};
@@ -20,6 +21,9 @@ pub(crate) const CONTENT_VERSION: u32 = 1;
 pub(crate) const DIGESTS_VERSION: u32 = 2;
 /// The version to which the reason for an image's withdrawal is bound.
 pub(crate) const REASON_VERSION: u32 = 3;
+
+/// Decrypted bytes, which are wiped when they are dropped.
+pub(crate) type Plaintext = Zeroizing<Vec<u8>>;
 
 /// The context to which an encrypted frame is bound, apart from the cluster id.
 #[derive(Clone, Copy)]
@@ -47,12 +51,7 @@ impl Requests {
         if text.is_empty() { Sealed::default() } else { self.encrypt(key, binding, text.as_bytes()) }
     }
 
-    pub(crate) fn decrypt(
-        &self,
-        key: &DataKey,
-        binding: FrameBinding<'_>,
-        frame: &Sealed,
-    ) -> Result<Zeroizing<Vec<u8>>> {
+    pub(crate) fn decrypt(&self, key: &DataKey, binding: FrameBinding<'_>, frame: &Sealed) -> Result<Plaintext> {
         self.keyring().decrypt(key, &binding.frame_context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
     }
 
@@ -74,14 +73,9 @@ impl Requests {
     }
 
     /// Decrypts a unit, a professional or a room. That is not patient data, so it needs a permission but no audit entry.
-    pub(crate) fn decrypt_directory(
-        &self,
-        unit: UnitId,
-        object: &[u8; 16],
-        frame: &Sealed,
-    ) -> Result<DirectoryContent> {
+    pub(crate) fn decrypt_directory(&self, unit: UnitId, id: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent> {
         let key = self.data_key_of(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        self.decrypt_content(&key, unit_binding(unit, object, 1, FrameKind::Directory), frame)
+        self.decrypt_content(&key, unit_binding(unit, id, 1, FrameKind::Directory), frame)
     }
 
     pub(crate) fn decrypt_demographics(
@@ -120,14 +114,8 @@ impl Requests {
     }
 
     /// Encrypts an image's metadata.
-    pub(crate) fn encrypt_image_metadata(
-        &self,
-        key: &DataKey,
-        owner: KeyOwner,
-        image: ImageId,
-        content: &ImageContent,
-    ) -> Sealed {
-        self.encrypt(key, image_binding(owner, &image, CONTENT_VERSION), &content::encode(content))
+    pub(crate) fn encrypt_image_metadata(&self, key: &DataKey, image: &NewImage, content: &ImageContent) -> Sealed {
+        self.encrypt(key, image_binding(image.owner(), &image.image, CONTENT_VERSION), &content::encode(content))
     }
 
     /// Encrypts the digests that the node computed from an image's bytes.

@@ -56,7 +56,7 @@ impl Requests {
         if self.state().get(&next)?.is_some() { self.install_keys() } else { Ok(()) }
     }
 
-    pub(crate) fn require_root_key(&self) -> Result<()> {
+    pub(crate) fn require_root_key(&self) -> Result {
         if self.keyring().is_sealed() { Err(Error::Sealed) } else { Ok(()) }
     }
 

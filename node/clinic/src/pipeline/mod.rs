@@ -274,7 +274,7 @@ impl Requests {
 }
 
 pub(crate) fn is_allowed(actor: &Actor, module: Module, action: Action, unit: Option<UnitId>) -> bool {
-    AccessDecision::Allowed == check_access(actor, module, action, unit)
+    check_access(actor, module, action, unit) == AccessDecision::Allowed
 }
 
 pub(crate) fn add_ms(time: ClusterTime, by_ms: i64) -> ClusterTime {

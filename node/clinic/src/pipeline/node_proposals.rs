@@ -98,13 +98,13 @@ pub async fn submit_journal_entries(requests: Requests, identity: Identity, is_r
 
 /// Continues the journal's numbering after the last number in the audit trail, which drops repeated numbers. The node catches up
 /// first, because its own rows may lag after a start.
-async fn resume_journal_numbering(requests: &Requests) -> Result<()> {
+async fn resume_journal_numbering(requests: &Requests) -> Result {
     requests.catch_up().await?;
     let last_sequence = rows::last_journal_sequence(&**requests.state(), requests.node(), requests.journal().id())?;
     run_blocking(requests.journal(), move |journal| journal.reconcile_with_audit_trail(last_sequence)).await
 }
 
-async fn submit_journal_batch(requests: &Requests, identity: &Identity) -> Result<()> {
+async fn submit_journal_batch(requests: &Requests, identity: &Identity) -> Result {
     let journal = requests.journal();
     // Entries that this node's copy of the audit trail already has need not be sent.
     let last_sequence = rows::last_journal_sequence(&**requests.state(), requests.node(), journal.id())?;

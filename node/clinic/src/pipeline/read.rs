@@ -109,7 +109,7 @@ impl Requests {
     }
 
     /// Waits until this node has applied the log index that a write returned.
-    pub(crate) async fn wait_applied(&self, index: u64) -> Result<()> {
+    pub(crate) async fn wait_applied(&self, index: u64) -> Result {
         let deadline = deadline::deadline_within(REQUEST_TIME_MAX);
         self.consensus().wait_until_applied(index, deadline).await.map(drop).map_err(lag_error)
     }
@@ -162,7 +162,7 @@ impl Requests {
         unit: Option<UnitId>,
         object: Object,
         patient: Option<PatientId>,
-    ) -> Result<()> {
+    ) -> Result {
         let is_chart = actor.via_program.is_some()
             && actor.role == Role::Clinician
             && matches!(module, Module::Records | Module::Images | Module::Documents | Module::Consents);
@@ -190,18 +190,13 @@ impl Requests {
     }
 
     /// Checks that the caller may list objects of this module, and audits a refusal.
-    pub(crate) async fn authorize_list(&self, actor: &Actor, module: Module, unit: Option<UnitId>) -> Result<()> {
+    pub(crate) async fn authorize_list(&self, actor: &Actor, module: Module, unit: Option<UnitId>) -> Result {
         self.authorize_read(actor, module, unit, Object::Many, None).await
     }
 
     /// Audits a program's list. Even without content, the list reveals that and when this patient was treated, and an incident's
     /// investigation must find that.
-    pub(crate) async fn audit_listing_by_program(
-        &self,
-        actor: &Actor,
-        object: Object,
-        patient: PatientId,
-    ) -> Result<()> {
+    pub(crate) async fn audit_listing_by_program(&self, actor: &Actor, object: Object, patient: PatientId) -> Result {
         if actor.via_program.is_some() {
             return Ok(());
         }
@@ -209,7 +204,7 @@ impl Requests {
     }
 
     /// Refuses a patient who is erased, or whom a doubted erasure hides.
-    pub(crate) fn check_not_erased(&self, patient: PatientId) -> Result<()> {
+    pub(crate) fn check_not_erased(&self, patient: PatientId) -> Result {
         if is_erased_or_hidden(self.view(), patient)? { Err(Error::Erased) } else { Ok(()) }
     }
 
@@ -236,7 +231,7 @@ impl Requests {
         object: Object,
         patient: Option<PatientId>,
         shown: Option<u32>,
-    ) -> Result<()> {
+    ) -> Result {
         if planted(Bug::ReadNotNoted) {
             return Ok(());
         }

@@ -37,7 +37,7 @@ impl Requests {
     }
 
     /// Puts the envelope's actor into a role that may send its command, if there is one.
-    pub(crate) fn choose_role(&self, envelope: &mut Envelope) -> Result<()> {
+    pub(crate) fn choose_role(&self, envelope: &mut Envelope) -> Result {
         let first = envelope.actor;
         let others = self.actors_in_other_roles(&first)?;
         if others.is_empty() {

@@ -103,12 +103,12 @@ impl Requests {
 
     /// Keeps a command above the cluster's format level out of the log, because a member that cannot read it would stop there.
     /// Every proposal of this node passes here. Lagging rows can only show a level that is too low.
-    fn check_format_level(&self, command: &Command) -> Result<()> {
+    fn check_format_level(&self, command: &Command) -> Result {
         upgrade::check_level(&**self.state(), command)?.map_err(|rejection| self.rejected(rejection))
     }
 
     /// Full disks do not stop nodes and operators: nodes write little, and operators must be able to fix the problem.
-    fn check_disk_space(&self, role: Role) -> Result<()> {
+    fn check_disk_space(&self, role: Role) -> Result {
         if !matches!(role, Role::Node | Role::Operator)
             && let Some(low) = self.consensus().low_disk_voters_if_blocking()
         {

@@ -168,18 +168,14 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub fn for_each_person_in(
-        &self,
-        period: Interval,
-        visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
-    ) -> Result<()> {
+    pub fn for_each_person_in(&self, period: Interval, visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>)) -> Result {
         let view = self.view();
         let mut after = None;
         let mut uncounted = StatisticsBatch::default();
         loop {
             let page = rows::patients(view, after, PAGE_ROWS_MAX)?;
             let (Some((first, _)), Some((last, _))) = (page.first(), page.last()) else {
-                return self.visit_statistics_batch(uncounted, visit);
+                return self.visit_batch(uncounted, visit);
             };
             after = Some(*last);
             // `places` maps each registration to its person's index in `uncounted.people`.
@@ -206,18 +202,14 @@ impl Privacy<'_> {
                 })?;
             }
             if uncounted.people.len() + uncounted.bookings.len() + uncounted.records.len() >= COUNTED_AT_ONCE {
-                self.visit_statistics_batch(std::mem::take(&mut uncounted), visit)?;
+                self.visit_batch(std::mem::take(&mut uncounted), visit)?;
             }
         }
     }
 
     /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a disk block.
-    fn visit_statistics_batch(
-        &self,
-        uncounted: StatisticsBatch,
-        visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
-    ) -> Result<()> {
-        let StatisticsBatch { people, mut bookings, mut records } = uncounted;
+    fn visit_batch(&self, batch: StatisticsBatch, visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>)) -> Result {
+        let StatisticsBatch { people, mut bookings, mut records } = batch;
         let view = self.view();
         let mut events = vec![Vec::new(); people.len()];
         bookings.sort_unstable();

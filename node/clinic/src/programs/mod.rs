@@ -69,7 +69,7 @@ impl Programs<'_> {
     }
 
     /// Issues a token for a program's secret. Anybody on the internet can call this, so only a correct secret reaches the log.
-    pub(crate) async fn issue_token(&self, caller: &Caller, secret: SecretToken, token: SecretToken) -> Result<()> {
+    pub(crate) async fn issue_token(&self, caller: &Caller, secret: SecretToken, token: SecretToken) -> Result {
         caller.check_is_web_app()?;
         let _permit = self.acquire_permit()?;
         Calls::new(self).find_program_where(secret.person, &|row, now| row.accepts_secret(secret.digest, now)).await?;

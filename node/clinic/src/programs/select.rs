@@ -136,7 +136,7 @@ impl Programs<'_> {
     }
 
     /// Even an empty list or a count reveals something about a patient, so it is audited as a read.
-    async fn authorize_and_audit_list(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<()> {
+    async fn authorize_and_audit_list(&self, actor: &Actor, patient: PatientId, module: Module) -> Result {
         let object = if module == Module::Agenda { Object::Patient(patient) } else { Object::Many };
         self.authorize_read(actor, module, actor.unit, object, Some(patient)).await?;
         if Calls::new(self).authorize_object(actor, Object::Patient(patient), ObjectKind::Patient).await?.is_gone {

@@ -54,7 +54,7 @@ pub struct ChartRecord {
 
 impl Records<'_> {
     /// # Errors
-    /// See [`Error`].
+    /// See [`Error`](crate::pipeline::Error).
     pub(crate) async fn open_chart(
         &self,
         actor: &Actor,

@@ -155,7 +155,7 @@ struct UndoWriter<'a> {
 
 impl UndoWriter<'_> {
     /// Restores the plan's bookings, entry by entry in the plan's order. Each entry is atomic.
-    async fn restore_bookings(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<()> {
+    async fn restore_bookings(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result {
         for entry in &plan.entries {
             let items: Vec<&PlanItem> = entry.iter().filter_map(|at| plan.items.get(*at)).collect();
             if is_confirmed(&self.propose_bookings(&items).await?) {
@@ -182,7 +182,7 @@ impl UndoWriter<'_> {
     }
 
     /// Restores patients and records, each as a new version with the old content.
-    async fn restore_documents(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<()> {
+    async fn restore_documents(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result {
         let is_document = |item: &&PlanItem| item.needs_write() && item.module() != Module::Agenda;
         let items: Vec<&PlanItem> = plan.items.iter().filter(is_document).collect();
         for some in items.chunks(WRITES_AHEAD) {

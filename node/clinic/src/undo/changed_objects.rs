@@ -75,7 +75,7 @@ pub(super) fn last_actor_of(view: &dyn View, id: ActorId) -> ViewResult<Option<A
     Ok(None)
 }
 
-fn check_object_limit(objects: &BTreeSet<Object>) -> Result<()> {
+fn check_object_limit(objects: &BTreeSet<Object>) -> Result {
     if objects.len() <= OBJECTS_MAX { Ok(()) } else { Err(too_many_changes_error()) }
 }
 

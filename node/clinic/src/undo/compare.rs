@@ -82,13 +82,11 @@ impl Undo<'_> {
             |version| Ok(rows::record_version(view, id, version)?.map(|row| VersionOrigin { at: row.at, by: row.by }));
         let restore_target = find_target::<ViewFault>(row.version, since, scope.changed_by, written)?;
         let is_same = |to| {
-            Ok::<_, Error>(
-                self.was_withdrawn(id, to)? == row.withdrawn_in.is_some()
-                    && self.decrypt_record_version(row.patient, id, to)?
-                        == self.decrypt_record_version(row.patient, id, row.version)?,
-            )
+            Ok(self.was_withdrawn(id, to)? == row.withdrawn_in.is_some()
+                && self.decrypt_record_version(row.patient, id, to)?
+                    == self.decrypt_record_version(row.patient, id, row.version)?)
         };
-        let Some((step, to)) = choose_undo_step(restore_target, is_same)? else { return Ok(None) };
+        let Some((step, to)) = choose_step(restore_target, is_same)? else { return Ok(None) };
         let Some(last) = written(row.version)? else { return Ok(None) };
         let subject = UndoSubject::Record { id, kind: row.kind, authored_at: row.authored_at };
         Ok(plan_item(subject, row.patient, row.unit, row.version, to, step, last))
@@ -103,10 +101,8 @@ impl Undo<'_> {
         let written =
             |version| Ok(rows::patient_version(view, id, version)?.map(|row| VersionOrigin { at: row.at, by: row.by }));
         let found = find_target::<ViewFault>(row.version, since, scope.changed_by, written)?;
-        let is_same = |to| {
-            Ok::<_, Error>(self.decrypt_patient_version(id, to)? == self.decrypt_patient_version(id, row.version)?)
-        };
-        let Some((mut step, to)) = choose_undo_step(found, is_same)? else { return Ok(None) };
+        let is_same = |to| Ok(self.decrypt_patient_version(id, to)? == self.decrypt_patient_version(id, row.version)?);
+        let Some((mut step, to)) = choose_step(found, is_same)? else { return Ok(None) };
         if let Some(to) = to.filter(|_| step == UndoStep::Return)
             && is_cpf_taken(view, id, to)?
         {
@@ -146,10 +142,10 @@ fn plan_item(
 }
 
 /// Chooses the step for a record or a patient, or `None` if it is unchanged. Records and patients are never removed.
-fn choose_undo_step<E>(
+fn choose_step(
     found: UndoTarget,
-    is_same: impl FnOnce(u32) -> Result<bool, E>,
-) -> Result<Option<(UndoStep, Option<u32>)>, E> {
+    is_same: impl FnOnce(u32) -> Result<bool>,
+) -> Result<Option<(UndoStep, Option<u32>)>> {
     Ok(match found {
         UndoTarget::Untouched => None,
         UndoTarget::Version { to, .. } if is_same(to)? => None,

@@ -79,7 +79,7 @@ impl Undo<'_> {
     ///
     /// # Errors
     /// As [`Self::plan_restore`].
-    pub(crate) async fn check_restore(&self, actor: &Actor, scope: &UndoScope, at: ClusterTime) -> Result<()> {
+    pub(crate) async fn check_restore(&self, actor: &Actor, scope: &UndoScope, at: ClusterTime) -> Result {
         let rights =
             [(Module::Agenda, Action::Restore), (Module::Patients, Action::Amend), (Module::Records, Action::Amend)];
         if rights.iter().all(|(module, action)| access::scope(actor.role, *module, *action) == Reach::Nowhere) {

@@ -4,7 +4,7 @@ use crate::{images, pipeline};
 use plantao_node_rules::{Rejection, ViewFault};
 use plantao_text::{Phrase, code};
 
-pub(super) type Result<T, E = RepositoryError> = std::result::Result<T, E>;
+pub(super) type Result<T = (), E = RepositoryError> = std::result::Result<T, E>;
 
 /// Each variant calls for a different reaction from the operator.
 #[derive(Debug, thiserror::Error)]

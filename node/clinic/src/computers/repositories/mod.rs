@@ -82,7 +82,7 @@ impl Repositories {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn register_server(&self, server: ResticServerRow) -> Result<()> {
+    pub async fn register_server(&self, server: ResticServerRow) -> Result {
         let known = computers::rows::restic_servers(self.requests().view())?;
         if !known.iter().any(|(node, row)| *node == self.images.node() && *row == server) {
             let command = Command::NoteBackupServer(NoteBackupServer(server));
@@ -149,7 +149,7 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn delete_file(&self, access: &ResticAccess, file: FileName) -> Result<()> {
+    pub async fn delete_file(&self, access: &ResticAccess, file: FileName) -> Result {
         let computer = self.authenticate_writer(access).await?;
         let may_prune = computer.may_prune(self.requests().consensus().cluster_time()) && file.kind != FileKind::Config;
         // restic deletes the file after each failed upload. That is not an attack on the backups.
@@ -169,7 +169,7 @@ impl Repositories {
         self.images.requests()
     }
 
-    fn check_backup_run_rate(&self, computer: &ComputerRow) -> Result<()> {
+    fn check_backup_run_rate(&self, computer: &ComputerRow) -> Result {
         let is_left = self.allowances.try_take(computer.id, LimitedRequest::Run, Instant::now());
         if is_left { Ok(()) } else { Err(pipeline::Error::Busy.into()) }
     }
@@ -241,7 +241,7 @@ impl Repositories {
     }
 
     /// Proposes in the computer's name, and waits until restic's next request would see the change.
-    async fn propose_as_computer(&self, computer: &ComputerRow, command: Command) -> Result<()> {
+    async fn propose_as_computer(&self, computer: &ComputerRow, command: Command) -> Result {
         let written = self.requests().propose_once(computer.actor(), command).await?;
         self.images.requests().wait_applied(written.index).await?;
         match written.outcome {

@@ -46,13 +46,13 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_installation(&self, access: &ResticAccess) -> Result<()> {
+    pub async fn report_installation(&self, access: &ResticAccess) -> Result {
         let computer = self.authenticate_writer(access).await?;
         self.check_backup_run_rate(&computer)?;
         self.record_script_installation(&computer, access).await
     }
 
-    async fn record_script_installation(&self, computer: &ComputerRow, access: &ResticAccess) -> Result<()> {
+    async fn record_script_installation(&self, computer: &ComputerRow, access: &ResticAccess) -> Result {
         if access.installation.is_none() || !can_record_installations(self.requests().view())? {
             return Ok(());
         }
@@ -78,7 +78,7 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_failure(&self, access: &ResticAccess) -> Result<()> {
+    pub async fn report_failure(&self, access: &ResticAccess) -> Result {
         let computer = self.authenticate_reporter(access).await?;
         let snapshot = self.runs.current_snapshot(computer.id).filter(|_| !access.reports);
         let report = ReportBackupFailure { computer: computer.name.clone(), snapshot };
@@ -89,7 +89,7 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_complete_snapshot(&self, access: &ResticAccess, id_prefix: &[u8]) -> Result<()> {
+    pub async fn report_complete_snapshot(&self, access: &ResticAccess, id_prefix: &[u8]) -> Result {
         let computer = self.authenticate_reporter(access).await?;
         let all = snapshots(self.requests().view(), &computer, None)?;
         let found = all.iter().find(|one| one.id.starts_with(id_prefix)).ok_or(RepositoryError::NoSuchFile)?;

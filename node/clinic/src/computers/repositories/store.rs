@@ -43,7 +43,7 @@ impl IncomingFile {
     ///
     /// # Errors
     /// The piece has the wrong length.
-    pub fn push_piece(&mut self, piece: Bytes) -> Result<()> {
+    pub fn push_piece(&mut self, piece: Bytes) -> Result {
         if piece.is_empty() || piece.len() as u64 != self.missing_bytes().min(CHUNK_BYTES.into()) {
             return Err(invalid_field("data", Phrase("request-must-1-mib")));
         }
@@ -104,13 +104,13 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn store_file(&self, incoming: IncomingFile) -> Result<()> {
+    pub async fn store_file(&self, incoming: IncomingFile) -> Result {
         // A separate task writes, or a sender that disconnects before the log entry would leave chunks outside the quota.
         let repositories = self.clone();
         work::spawn(async move { repositories.write_file(incoming).await }).await.map_err(|_| Error::Busy)?
     }
 
-    async fn write_file(&self, incoming: IncomingFile) -> Result<()> {
+    async fn write_file(&self, incoming: IncomingFile) -> Result {
         if incoming.missing_bytes() > 0 {
             return Err(invalid_field("data", Phrase("request-ends-before-file")));
         }
@@ -165,15 +165,10 @@ impl Repositories {
         Ok(ResticFileUpload { upload, chunks, placement, receipt })
     }
 
-    async fn write_chunk(
-        &self,
-        owner: KeyOwner,
-        key: Arc<DataKey>,
-        piece: Bytes,
-    ) -> Result<(ChunkEntry, ChunkReceipt)> {
+    async fn write_chunk(&self, owner: KeyOwner, key: Arc<DataKey>, data: Bytes) -> Result<(ChunkEntry, ChunkReceipt)> {
         let cluster = self.requests().keyring().cluster();
         let sealed =
-            work::blocking(move || encrypt_chunk(cluster, owner, &key, &piece)).await.map_err(|_| Error::Busy)?;
+            work::blocking(move || encrypt_chunk(cluster, owner, &key, &data)).await.map_err(|_| Error::Busy)?;
         let entry =
             ChunkEntry { chunk: sealed.id, stored_bytes: u32::try_from(sealed.frame.len()).unwrap_or(u32::MAX) };
         match self.images.chunks().put(sealed.id, sealed.frame.into(), None).await {

@@ -91,16 +91,11 @@ impl BandwidthLimiter {
     /// Creates the links with the configured caps. Node names come from the Raft membership.
     pub fn new(caps: LinkBandwidthCalendars, zone: CalendarZone, clock: SharedClock, consensus: Consensus) -> Self {
         let name_of = move |node: NodeId| consensus.member(node.get()).map(|member| member.name);
-        Self::with_name_lookup(caps, zone, clock, Box::new(name_of))
+        Self::with_names(caps, zone, clock, Box::new(name_of))
     }
 
-    fn with_name_lookup(
-        caps: LinkBandwidthCalendars,
-        zone: CalendarZone,
-        clock: SharedClock,
-        names: NameLookup,
-    ) -> Self {
-        Self { shared: Arc::new(LimiterState { caps, zone, clock, name_of: names, links: Mutex::default() }) }
+    fn with_names(caps: LinkBandwidthCalendars, zone: CalendarZone, clock: SharedClock, name_of: NameLookup) -> Self {
+        Self { shared: Arc::new(LimiterState { caps, zone, clock, name_of, links: Mutex::default() }) }
     }
 
     fn link(&self, node: NodeId) -> Arc<Link> {
@@ -283,7 +278,7 @@ mod tests {
     fn links(caps: &str, clock: &Arc<ScriptedClock>) -> BandwidthLimiter {
         let name = |node: NodeId| Some(if node == OFF_SITE { "cofre" } else { "jardins" }.to_owned());
         let (caps, zone) = (LinkBandwidthCalendars::parse(caps).unwrap(), CalendarZone::parse("UTC").unwrap());
-        BandwidthLimiter::with_name_lookup(caps, zone, Arc::clone(clock) as SharedClock, Box::new(name))
+        BandwidthLimiter::with_names(caps, zone, Arc::clone(clock) as SharedClock, Box::new(name))
     }
 
     fn time_at(millis: i64) -> ClusterTime {

@@ -20,14 +20,11 @@ pub(crate) fn choose_nodes(
     is_unreachable: impl Fn(&NodeId) -> bool,
 ) -> ViewResult<Vec<NodeId>> {
     let holders = ChunkHolders::read_non_leaving(view)?;
-    let candidate = |(node, ChunkHolder { site, country, medium, off_site, .. })| PlacementCandidate {
-        node,
-        site,
-        country,
-        medium,
-        is_off_site: off_site,
-    };
-    let candidates = Vec::from_iter(holders.by_node.into_iter().take(CANDIDATES_MAX).map(candidate));
+    let mut candidates = Vec::new();
+    for (node, ChunkHolder { site, country, medium, off_site, .. }) in holders.by_node.into_iter().take(CANDIDATES_MAX)
+    {
+        candidates.push(PlacementCandidate { node, site, country, medium, is_off_site: off_site });
+    }
     let here = Vec::from_iter(candidates.iter().filter(|one| one.is_off_site || !is_unreachable(&one.node)).cloned());
     let (wanted, reachable) = (pick_nodes(image, &candidates), pick_nodes(image, &here));
     Ok(if reachable.len() >= wanted.len() { reachable } else { wanted })

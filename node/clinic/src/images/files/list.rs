@@ -98,9 +98,9 @@ impl Files<'_> {
                 files.push(ListedFile::without_content(id, row));
             } else if !sees_consent_forms_only || images::may_read_consent_form(actor, &row) {
                 let blocked_by = images::file_read_rejection(self.view(), &row, now)?;
-                files.push(self.decrypt_listed_file(id, row, blocked_by).await?);
+                files.push(self.decrypt_file(id, row, blocked_by).await?);
             } else if row.sent_by == actor.id {
-                files.push(self.decrypt_listed_file(id, row, Some(Rejection::Denied)).await?);
+                files.push(self.decrypt_file(id, row, Some(Rejection::Denied)).await?);
             }
         }
         self.fill_in_names(&mut files)?;
@@ -108,12 +108,7 @@ impl Files<'_> {
     }
 
     /// Checks the permission to list the files, and records the read in the audit trail.
-    async fn authorize_and_audit_list(
-        &self,
-        actor: &Actor,
-        owner: FileOwner,
-        sees_consent_forms_only: bool,
-    ) -> Result<()> {
+    async fn authorize_and_audit_list(&self, actor: &Actor, owner: FileOwner, sees_consent_forms_only: bool) -> Result {
         let (module, patient) = match owner {
             FileOwner::Images(patient) => (Module::Images, patient),
             FileOwner::Documents(patient) if sees_consent_forms_only => (Module::Patients, patient),
@@ -152,12 +147,7 @@ impl Files<'_> {
         })
     }
 
-    async fn decrypt_listed_file(
-        &self,
-        id: ImageId,
-        row: ImageRow,
-        blocked_by: Option<Rejection>,
-    ) -> Result<ListedFile> {
+    async fn decrypt_file(&self, id: ImageId, row: ImageRow, blocked_by: Option<Rejection>) -> Result<ListedFile> {
         let key = self.key_of_owner(row.owner()).await?;
         let content = match row.category() {
             FileCategory::Images => None,
@@ -169,7 +159,7 @@ impl Files<'_> {
         Ok(ListedFile { id, row, content, blocked_by, reason, sender: String::new(), withdrawer: String::new() })
     }
 
-    fn fill_in_names(&self, files: &mut [ListedFile]) -> Result<()> {
+    fn fill_in_names(&self, files: &mut [ListedFile]) -> Result {
         let withdrawer = |file: &ListedFile| file.row.withdrawal.as_ref().map(|withdrawal| withdrawal.by);
         let people: BTreeSet<ActorId> =
             files.iter().flat_map(|file| [Some(file.row.sent_by), withdrawer(file)]).flatten().collect();

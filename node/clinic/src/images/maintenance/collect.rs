@@ -109,7 +109,7 @@ pub async fn collect_garbage(maintenance: ChunkMaintenance) {
     }
 }
 
-fn log_failure(result: Result<()>) {
+fn log_failure(result: Result) {
     match result {
         // Nothing is deleted while the node is cut off or an election runs.
         Ok(()) | Err(Error::Unavailable { .. } | Error::Busy | Error::Unknown) => {}
@@ -153,7 +153,7 @@ fn due_tombstones(
     }
 }
 
-async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &GcEpochLastSeen) -> Result<()> {
+async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &GcEpochLastSeen) -> Result {
     if rows::image_counters(&**maintenance.chunks.state())?.tombstones == 0 {
         return Ok(());
     }
@@ -243,7 +243,7 @@ fn find_orphans(
     }
 }
 
-async fn tombstone_orphans(maintenance: &ChunkMaintenance) -> Result<()> {
+async fn tombstone_orphans(maintenance: &ChunkMaintenance) -> Result {
     let Some((own_store, store)) = registered_directory(maintenance).await? else { return Ok(()) };
     let now = maintenance.requests.clock().now().millis();
     let age = signed_millis(maintenance.options.orphan_after);

@@ -37,7 +37,7 @@ pub async fn expire_uploads(maintenance: ChunkMaintenance) {
     }
 }
 
-async fn propose_upload_expiry_if_due(maintenance: &ChunkMaintenance) -> Result<()> {
+async fn propose_upload_expiry_if_due(maintenance: &ChunkMaintenance) -> Result {
     let progress = maintenance.requests.consensus().applied_progress();
     // The leader stamps the next entry with at least this time.
     let now = maintenance.requests.consensus().cluster_time();

@@ -330,13 +330,11 @@ impl RepairTask {
         while self.in_flight.len() < IN_FLIGHT_MAX && held_back.len() < SKIPPED_MAX {
             let Some(chunk) = self.lanes.pop() else { break };
 
-            let has_room = chunk.lane != TransferPriority::Backup || self.has_room_for_backups();
-            let source = if has_room {
-                self.maintenance.choose_source(&self.failing, chunk.id)
-            } else {
-                Err(FetchError::NotWanted)
-            };
-            let source = match source {
+            if chunk.lane == TransferPriority::Backup && !self.has_room_for_backups() {
+                self.on_chunk_fetched(chunk, Err(FetchError::NotWanted));
+                continue;
+            }
+            let source = match self.maintenance.choose_source(&self.failing, chunk.id) {
                 Ok(source) => source,
                 Err(error) => {
                     self.on_chunk_fetched(chunk, Err(error));
@@ -353,8 +351,8 @@ impl RepairTask {
             self.in_flight.insert(chunk.id);
             let (maintenance, failing) = (self.maintenance.clone(), self.failing.clone());
             self.jobs.spawn(async move {
-                let fetch_result = maintenance.obtain_chunk(&failing, chunk, source).await;
-                RepairJobResult::Fetched { chunk, result: fetch_result, is_capped }
+                let result = maintenance.obtain_chunk(&failing, chunk, source).await;
+                RepairJobResult::Fetched { chunk, result, is_capped }
             });
         }
         for chunk in held_back {
@@ -473,7 +471,8 @@ impl RepairTask {
         if self.receipts.is_empty() {
             self.receipts_since = Instant::now();
         }
-        let (PartId { upload, part }, node) = (part_id, self.maintenance.chunks.node());
+        let PartId { upload, part } = part_id;
+        let node = self.maintenance.chunks.node();
         self.receipts.push(Receipt { upload, part, node, incarnation: receipt.incarnation, digest, gc_epoch });
     }
 

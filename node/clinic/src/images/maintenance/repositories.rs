@@ -50,7 +50,7 @@ async fn maintain_once(
     maintenance: &ChunkMaintenance,
     holders: &mut ChunkHolders,
     searches: &mut BTreeMap<ComputerId, LostFileSearch>,
-) -> Result<()> {
+) -> Result {
     let view = maintenance.requests.view();
     let all = computers::rows::computers(view)?;
     if all.is_empty() {
@@ -84,7 +84,7 @@ async fn report_next_lost_files(
     row: &ComputerRow,
     first: u64,
     search: &mut LostFileSearch,
-) -> Result<()> {
+) -> Result {
     let from = search.from.unwrap_or(0).max(first);
     let files = computers::rows::file_arrivals(maintenance.requests.view(), row.id, from, LOST_FILES_MAX)?;
     let Some(numbers) = find_lost_files(maintenance, &files).await? else { return Ok(()) };

@@ -46,7 +46,7 @@ pub async fn deliver_files(images: Images) {
 }
 
 impl Images {
-    async fn process_waiting_file(&self, waiting: &Arc<QueuedEntry>) -> Result<()> {
+    async fn process_waiting_file(&self, waiting: &Arc<QueuedEntry>) -> Result {
         let requests = self.requests();
         let outbox = OutboxRequests::new(requests);
         let entry = outbox.with_unique_id(&waiting.entry)?;
@@ -84,12 +84,10 @@ impl Images {
         let view = requests.view();
         let hold = |code| Ok(outbox.hold_as_pending(entry, code, None)?);
         requests.catch_up().await?;
-        let image = if is_approved {
-            outbox.with_valid_consent(&file.image)
-        } else {
-            outbox.detach_from_rejected_booking(&file.image)
+        let mut image = match is_approved {
+            true => outbox.with_valid_consent(&file.image)?,
+            false => outbox.detach_from_rejected_booking(&file.image)?,
         };
-        let mut image = image?;
         // The unit and the cluster may have used one id for different files. On approval, the unit's file gets a derived id.
         let own = ImageId::from_bytes(derived_id("beside", &[entry.origin.request.as_bytes()]));
         for id in [image.image, own] {
@@ -118,13 +116,7 @@ impl Images {
     }
 
     /// Resumes the upload that has claimed the image, which may be the client's own upload from before the unit was cut off.
-    async fn upload_parts(
-        &self,
-        entry: &OutboxEntry,
-        parts: FileParts,
-        file: &WaitingFile,
-        image: NewImage,
-    ) -> Result<()> {
+    async fn upload_parts(&self, entry: &OutboxEntry, parts: FileParts, file: &WaitingFile, image: NewImage) -> Result {
         let requests = self.requests();
         let entropy = &*self.shared.parts.entropy;
         let actor = entry.actor;

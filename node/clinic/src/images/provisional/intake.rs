@@ -133,16 +133,14 @@ impl Images {
         }
         let mut making = self.thumbnailer().acquire_permit().await.ok()?.spawn_process().ok()?;
         for number in 0..file.chunk_count() {
-            making
-                .write_image_bytes(&OutboxRequests::new(self.requests()).read_part(parts, number).await.ok()?)
-                .await
-                .ok()?;
+            let part = OutboxRequests::new(self.requests()).read_part(parts, number).await.ok()?;
+            making.write_image_bytes(&part).await.ok()?;
         }
         Some(making.finish().await.ok()?.to_vec())
     }
 }
 
-fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result<()> {
+fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result {
     let expected = stored_bytes(image.bytes, sequence.into()).map_or(0, |stored| (stored - FRAME_BYTES) as usize);
     if data.len() != expected {
         return Err(Error::ChunkLength { sequence, bytes: data.len(), expected });

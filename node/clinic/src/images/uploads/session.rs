@@ -249,8 +249,8 @@ impl UploadSession {
             return Err(Error::Full);
         }
         if !self.wait_until(deadline, UploadCopies::has_buffer_room).await {
-            // Without a fault, the other nodes are slow to accept the buffered chunks. The client sends this chunk again in a later
-            // call.
+            // Without a fault, the other nodes are slow to accept the buffered chunks. The client sends this chunk
+            // again in a later call.
             return self.local_fault().map_or(Ok(false), |fault| Err(fault.into()));
         }
         let encrypts = true;
@@ -265,7 +265,7 @@ impl UploadSession {
         intake: &mut UploadReceiveState,
         sealed: EncryptedChunk,
         plaintext: Bytes,
-    ) -> Result<()> {
+    ) -> Result {
         let sequence = intake.next;
         let encrypts = false;
         self.hash_and_encrypt(intake, sequence, plaintext, encrypts).await?;

@@ -255,7 +255,7 @@ impl Images {
         content: &ImageContent,
     ) -> Result<Command> {
         let key = self.requests().key_of_owner(image.owner()).await?;
-        image.content = self.requests().encrypt_image_metadata(&key, image.owner(), image.image, content);
+        image.content = self.requests().encrypt_image_metadata(&key, &image, content);
         image.tokens = SearchTokens::new(self.requests()).document_tokens(content.document())?;
         let placement = self.choose_nodes(image.image)?;
         Ok(Command::OpenUpload(OpenUpload { upload, image, placement, lease_ms: LEASE_MS }))
@@ -395,7 +395,7 @@ impl Images {
             UploadState::Committed(_) => {
                 let outcome = Outcome::Confirmed { version: 1, changed: false, node: None };
                 let written = WriteResult::new(outcome, self.requests().applied_index());
-                return self.committed_upload_result(row.image, written, Some(sha256)).await;
+                return self.committed_result(row.image, written, Some(sha256)).await;
             }
             UploadState::Open => {}
         }
@@ -435,7 +435,7 @@ impl Images {
                     session.mark_committed();
                     work::spawn(replicate_remaining(self.clone(), Arc::clone(&session)));
                     metrics::count_committed_image();
-                    return self.committed_upload_result(session.row.image, written, None).await;
+                    return self.committed_result(session.row.image, written, None).await;
                 }
             }
             if Instant::now() >= deadline {
@@ -489,7 +489,7 @@ impl Images {
         Ok(propose_as_node(self.requests(), self.identity(), command).await?)
     }
 
-    async fn committed_upload_result(
+    async fn committed_result(
         &self,
         id: ImageId,
         written: WriteResult,

@@ -155,7 +155,7 @@ impl Requests {
             changed: ChangedFields::default(),
         };
         let first = steps.first().and_then(OutboxEntry::draft);
-        let mut requested_booking = match (first, rows::appointment(self.view(), id)?) {
+        let mut wanted = match (first, rows::appointment(self.view(), id)?) {
             (Some(Draft::Book { patient, slot, document, .. }), _) => new(*patient, *slot, document.clone()),
             (Some(first), Some(row)) => {
                 let seen_row = rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
@@ -166,8 +166,8 @@ impl Requests {
             }
             _ => return Ok(None),
         };
-        steps.iter().filter_map(OutboxEntry::draft).for_each(|draft| requested_booking.apply_draft(draft));
-        Ok(Some(requested_booking))
+        steps.iter().filter_map(OutboxEntry::draft).for_each(|draft| wanted.apply_draft(draft));
+        Ok(Some(wanted))
     }
 
     /// Whether a colleague's booking in the reader's unit waits in a pending item. Such a booking grants access to the chart, as

@@ -166,17 +166,12 @@ impl AuditMonitor {
         NewAlert { id, usage: found, mail: say::alert_mail(what, &moment) }
     }
 
-    async fn record_checkpoint(
-        &self,
-        from: u64,
-        peaks: Vec<ProgramBusiestHour>,
-        alert: Option<NewAlert>,
-    ) -> Result<()> {
+    async fn record_checkpoint(&self, from: u64, peaks: Vec<ProgramBusiestHour>, alert: Option<NewAlert>) -> Result {
         self.propose_and_apply(Command::NoteUse(NoteUse { from, peaks, alert })).await
     }
 
     /// Sends one e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
-    async fn send_reminder_if_due(&self) -> Result<()> {
+    async fn send_reminder_if_due(&self) -> Result {
         let view = self.requests.view();
         let now = self.requests.consensus().cluster_time();
         if !self.requests.consensus().is_leader() || active_mail_settings(view)?.server.is_empty() {
@@ -197,7 +192,7 @@ impl AuditMonitor {
     }
 
     /// Proposes `command`, and returns once this node has applied it.
-    async fn propose_and_apply(&self, command: Command) -> Result<()> {
+    async fn propose_and_apply(&self, command: Command) -> Result {
         self.requests.propose_confirmed(node_actor(&self.identity), command).await.map(drop)
     }
 }
