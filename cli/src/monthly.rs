@@ -141,8 +141,8 @@ async fn overdue_drills(session: &Session) -> Result<Vec<String>> {
 fn summary_report(steps: &[(String, Exit)], is_done: bool, lang: Lang) -> Report {
     let table =
         Table::of(steps).left(Phrase("what"), |(line, _)| line).left(Phrase("outcome"), |(_, exit)| match exit {
-            Exit::Done => Cell { text: say!(lang, "todo-step-passed"), tone: Tone::Good },
-            _ => Cell { text: say!(lang, "todo-step-failed"), tone: Tone::Bad },
+            Exit::Done => Cell::new(say!(lang, "todo-step-passed"), Tone::Good),
+            _ => Cell::new(say!(lang, "todo-step-failed"), Tone::Bad),
         });
     let footer = [if is_done { say!(lang, "todo-month-done") } else { say!(lang, "todo-month-failed") }];
     let items = steps.iter().map(|(line, exit)| object! { command: &str = line, exit_code: u8 = exit.code() });

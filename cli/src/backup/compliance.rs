@@ -215,9 +215,11 @@ fn holder_table(holders: &[ProofHolder], lang: Lang) -> TableBuilder<'_, ProofHo
         .number(Phrase("chunks"), |holder| holder.held_chunks.to_string())
         .number(Phrase("size"), |holder| format_size(lang, holder.held_bytes))
         .number(Phrase("missing"), |holder| Cell::count(holder.lost_chunks + holder.awaited_chunks, Tone::Bad))
-        .number(Phrase("proved"), |holder| Cell {
-            text: format!("{}/{}", holder.proved, holder.challenged),
-            tone: if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
+        .number(Phrase("proved"), |holder| {
+            Cell::new(
+                format!("{}/{}", holder.proved, holder.challenged),
+                if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
+            )
         })
         .number(Phrase("checked"), |holder| format_age(holder.check_age_ms))
         .left(Phrase("same-state"), |holder| Cell::yes_or_no(lang, holder.state_agrees))

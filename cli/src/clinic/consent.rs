@@ -4,15 +4,14 @@ use super::file::{self, DocumentFile};
 use super::image::outbox_request_id;
 use crate::exit::Exit;
 use crate::failure::Result;
-use crate::input::DOCUMENT_BYTES_MAX;
+use crate::input::{self, DOCUMENT_BYTES_MAX};
 use crate::output::{Cell, Report, Table, Tone};
 use crate::session::names::Names;
-use crate::session::options::WriteOptions;
+use crate::session::options::{WriteOptions, choice_parser};
 use crate::session::{Session, WriteTarget, ids};
-use crate::time::Zone;
-use crate::{input, time};
+use crate::time::{self, Zone};
 use clap::{Args, Subcommand};
-use plantao_client::images::{KIND_CONSENT_FORM, NewDocument, PutOptions};
+use plantao_client::images::{KIND_CONSENT_FORM, PutOptions};
 use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_net::id::{Id, LabelKind};
@@ -41,31 +40,15 @@ pub(crate) enum ConsentCommand {
     Revoke(RevokeArgs),
 }
 
-/// The purpose of a consent.
-#[derive(Debug, Clone, Copy, clap::ValueEnum)]
-pub(crate) enum PurposeArg {
-    Treatment,
-    ClinicalImages,
-    Sharing,
-    Research,
-    Marketing,
-    Publication,
-    Privacy,
-}
-
-impl From<PurposeArg> for Purpose {
-    fn from(purpose: PurposeArg) -> Self {
-        match purpose {
-            PurposeArg::Treatment => Self::Treatment,
-            PurposeArg::ClinicalImages => Self::ClinicalImages,
-            PurposeArg::Sharing => Self::Sharing,
-            PurposeArg::Research => Self::Research,
-            PurposeArg::Marketing => Self::Marketing,
-            PurposeArg::Publication => Self::Publication,
-            PurposeArg::Privacy => Self::Privacy,
-        }
-    }
-}
+const PURPOSES: &[(&str, Purpose)] = &[
+    ("treatment", Purpose::Treatment),
+    ("clinical-images", Purpose::ClinicalImages),
+    ("sharing", Purpose::Sharing),
+    ("research", Purpose::Research),
+    ("marketing", Purpose::Marketing),
+    ("publication", Purpose::Publication),
+    ("privacy", Purpose::Privacy),
+];
 
 #[derive(Debug, Args)]
 pub(crate) struct GrantArgs {
@@ -73,8 +56,9 @@ pub(crate) struct GrantArgs {
     patient: String,
     #[arg(long, value_name = "UNIT", help = "help-agenda-slot-unit")]
     unit: String,
-    #[arg(long, value_enum, required = true, value_delimiter = ',', help = "help-consent-grant-purpose")]
-    purpose: Vec<PurposeArg>,
+    #[arg(long, required = true, value_delimiter = ',', help = "help-consent-grant-purpose")]
+    #[arg(value_parser = choice_parser(PURPOSES))]
+    purpose: Vec<Purpose>,
     #[arg(long, value_name = "TIME", help = "help-consent-grant-from")]
     from: String,
     #[arg(long, value_name = "TIME", help = "help-consent-grant-until")]
@@ -114,8 +98,7 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             if raw {
                 return session.print_document(as_of.as_ref(), &stored_consent.document);
             }
-            let names = Names::load_directory(session, &cluster).await;
-            let names = names.with_patients(session, &cluster, std::iter::once(&*stored_consent.patient_id)).await;
+            let names = Names::load(session, &cluster, [&*stored_consent.patient_id]).await;
             session.print_list(&consent_view(session.out.lang, &session.zone, as_of.as_ref(), &stored_consent, &names))
         }
         ConsentCommand::Grant(args) => {
@@ -137,28 +120,20 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
                 consent_id: object.to_wire(),
                 patient_id: patient.to_wire(),
                 unit_id: unit.to_wire(),
-                purposes: args.purpose.into_iter().map(|purpose| Purpose::from(purpose).into()).collect(),
+                purposes: args.purpose.into_iter().map(Into::into).collect(),
                 valid_from_ms,
                 valid_until_ms,
                 document: document.unwrap_or_default().into(),
             };
             let written = cluster.grant_consent(&header, request).await;
-            let mut exit =
-                session.print_write_outcome(WriteTarget { action: "consent.grant", object }, &header, written)?;
+            let target = WriteTarget { action: "consent.grant", object };
+            let mut exit = session.print_write_outcome(target, &header, written)?;
             // The consent is printed first: if the upload fails, `file put --consent` needs its id.
             for (path, form_file) in terms {
-                let consent_form = NewDocument {
-                    consent_id: Some(object),
-                    ..form_file.to_new_document(Some(patient), unit, KIND_CONSENT_FORM)
-                };
-                let stored = Box::pin(file::store_document(
-                    session,
-                    &form_file,
-                    consent_form,
-                    None,
-                    PutOptions::default().stall_timeout,
-                ))
-                .await?;
+                let mut form = form_file.to_new_document(Some(patient), unit, KIND_CONSENT_FORM);
+                form.consent_id = Some(object);
+                let timeout = PutOptions::default().stall_timeout;
+                let stored = Box::pin(file::store_document(session, &form_file, form, None, timeout)).await?;
                 if let Some(request_id) = outbox_request_id(&stored) {
                     exit = session.print_provisional_notice(request_id);
                 } else if let Some(file) = stored.image.filter(|_| scan == Some(path)) {

@@ -5,8 +5,7 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Report, Table};
+use crate::output::{Cell, Report, Table};
 use crate::session::calls::{ClusterCalls, Find};
 use crate::session::names::Names;
 use crate::session::options::WriteOptions;
@@ -19,10 +18,9 @@ use plantao_messages::{Lang, format_size, say};
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::provisional::is_provisional;
-use plantao_proto::public::v1::MergePatientsRequest;
 use plantao_proto::public::v1::list_appointments_request::Of;
 use plantao_proto::public::v1::{
-    AmendPatientRequest, AsOf, Demographics, Patient, PatientSummary, RegisterPatientRequest,
+    AmendPatientRequest, AsOf, Demographics, MergePatientsRequest, Patient, PatientSummary, RegisterPatientRequest,
 };
 use plantao_text::{Phrase, text};
 use serde::Deserialize;
@@ -152,22 +150,8 @@ struct DemographicsFile {
 
 impl DemographicsArguments {
     fn read(self) -> Result<Demographics> {
-        let document = match &self.document {
-            Some(path) => input::read_file(path, input::DOCUMENT_BYTES_MAX)?,
-            None => Vec::new(),
-        };
-        let Some(path) = &self.from else {
-            return Ok(Demographics {
-                name: self.name.unwrap_or_default(),
-                social_name: self.social_name,
-                death: None,
-                cpf: self.cpf.unwrap_or_default(),
-                phones: self.phone,
-                email: self.email.unwrap_or_default(),
-                birth_date: time::parse_birth_date(&self.birth_date.unwrap_or_default()),
-                document: document.into(),
-            });
-        };
+        let Some(path) = &self.from else { return self.apply_flags_to(Demographics::default()) };
+        let document = self.read_document()?.unwrap_or_default().into();
         let bytes = input::read_file(path, FILE_BYTES_MAX)?;
         // Bytes that are not text stay as they are, so that the parser refuses them.
         let text = plantao_formats::text_file::decode_unicode(&bytes);
@@ -177,33 +161,26 @@ impl DemographicsArguments {
             // The message of `serde_json` may quote patient data, so only the line number is shown.
             why: text!("cli-not-json-object-of-name", line = error.line()).to_string(),
         })?;
-        Ok(Demographics {
-            name: file.name,
-            social_name: file.social_name,
-            death: None,
-            cpf: file.cpf,
-            phones: file.phones,
-            email: file.email,
-            birth_date: time::parse_birth_date(&file.birth_date),
-            document: document.into(),
-        })
+        let DemographicsFile { name, social_name, cpf, phones, email, birth_date } = file;
+        let birth_date = time::parse_birth_date(&birth_date);
+        Ok(Demographics { name, social_name, death: None, cpf, phones, email, birth_date, document })
+    }
+
+    fn read_document(&self) -> Result<Option<Vec<u8>>> {
+        self.document.as_ref().map(|path| input::read_file(path, input::DOCUMENT_BYTES_MAX)).transpose()
     }
 
     /// Merges the flags into `old`. Without a name, the flags correct single fields and the other fields stay.
     fn apply_flags_to(self, old: Demographics) -> Result<Demographics> {
         Ok(Demographics {
+            document: self.read_document()?.map_or(old.document, Into::into),
+            name: self.name.unwrap_or(old.name),
+            social_name: self.social_name,
+            death: None,
             cpf: self.cpf.unwrap_or(old.cpf),
             phones: if self.phone.is_empty() { old.phones } else { self.phone },
             email: self.email.unwrap_or(old.email),
             birth_date: self.birth_date.map_or(old.birth_date, |day| time::parse_birth_date(&day)),
-            document: self
-                .document
-                .map(|path| input::read_file(&path, input::DOCUMENT_BYTES_MAX))
-                .transpose()?
-                .map_or(old.document, Into::into),
-            name: old.name,
-            social_name: self.social_name,
-            death: None,
         })
     }
 }
@@ -213,8 +190,7 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
         PatientCommand::List => {
             let cluster = session.cluster()?;
             let (as_of, patients) = cluster.patients().await?;
-            let names = Names::load_directory(session, &cluster).await;
-            let names = names.with_patients(session, &cluster, patients.iter().map(|one| &*one.id)).await;
+            let names = Names::load(session, &cluster, patients.iter().map(|one| &*one.id)).await;
             session.print_list(&list_view(as_of.as_ref(), &patients, &names))
         }
         PatientCommand::Get { patient, version } => {
@@ -222,8 +198,8 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
             let id = ids::resolve_patient(&cluster, &patient).await?;
             let (as_of, patient) = cluster.patient(id, version).await?;
             let names = Names::load_directory(session, &cluster).await;
-            if !patient.merged_into_id.is_empty() && !session.out.format.is_json() {
-                session.note(text!("cli-merged-into", main = ids::format_id(&patient.merged_into_id)));
+            if !patient.merged_into_id.is_empty() {
+                session.hint(text!("cli-merged-into", main = ids::format_id(&patient.merged_into_id)));
             }
             session.print_list(&patient_view(session.out.lang, as_of.as_ref(), &patient, &names))
         }
@@ -273,19 +249,14 @@ async fn register_patient(args: RegisterArgs, session: &Session) -> Result<Exit>
     let mut like = like.map(|found| found.patients).unwrap_or_default();
     let written = cluster.register_patient(&header, request).await;
     like.retain(|known| written.is_ok() && known.id != patient.to_wire());
-    for known in like.iter().filter(|_| !session.out.format.is_json()) {
+    for known in &like {
         let name = describe_patient(known, session.out.lang);
-        session.note(text!("cli-probable-duplicate", name, new = patient, known = ids::format_id(&known.id)));
+        session.hint(text!("cli-probable-duplicate", name, new = patient, known = ids::format_id(&known.id)));
     }
-    let head = (!like.is_empty()).then(|| {
-        object! { probable_duplicates: Vec<String> = like.iter().map(|known| ids::format_id(&known.id)).collect() }
-    });
-    session.print_write_outcome_with(
-        head.unwrap_or_default(),
-        WriteTarget { action: "patient.register", object: patient },
-        &header,
-        written,
-    )
+    let duplicates = Vec::from_iter(like.iter().map(|known| ids::format_id(&known.id)));
+    let head = (!like.is_empty()).then(|| object! { probable_duplicates: Vec<String> = duplicates });
+    let target = WriteTarget { action: "patient.register", object: patient };
+    session.print_write_outcome_with(head.unwrap_or_default(), target, &header, written)
 }
 
 fn describe_patient(patient: &Patient, lang: Lang) -> String {
@@ -305,22 +276,14 @@ async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit> {
         session.ask_to_confirm(&say!(lang, "cli-merge", duplicate, main = describe_patient(&main_patient, lang)))?;
     }
     let header = session.write_header(&args.write)?;
-    let request = MergePatientsRequest {
-        header: None,
-        duplicate_id: duplicate.to_wire(),
-        main_id: main.to_wire(),
-        undo: args.undo,
-    };
+    let [duplicate_id, main_id] = [duplicate, main].map(Id::to_wire);
+    let request = MergePatientsRequest { header: None, duplicate_id, main_id, undo: args.undo };
     let written = cluster.merge_patients(&header, request).await;
     let overlapping =
         if written.is_ok() && !args.undo { warn_of_overlaps(session, &cluster, main).await } else { Vec::new() };
     let head = (!overlapping.is_empty()).then(|| object! { overlapping_appointments: &[String] = &overlapping });
-    session.print_write_outcome_with(
-        head.unwrap_or_default(),
-        WriteTarget { action: "patient.merge", object: duplicate },
-        &header,
-        written,
-    )
+    let target = WriteTarget { action: "patient.merge", object: duplicate };
+    session.print_write_outcome_with(head.unwrap_or_default(), target, &header, written)
 }
 
 /// Warns of each future booking of the merged patient that overlaps another booking, and returns their ids.
@@ -336,10 +299,8 @@ async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id
     for booking in all.iter().filter(|booking| overlaps_another_booking(booking, &all)) {
         let id = ids::format_id(&booking.id);
         let slot = booking.slot.clone().unwrap_or_default();
-        if !session.out.format.is_json() {
-            let start = zones.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, session.out.lang);
-            session.note(text!("cli-booked-twice", start, id, version = booking.version));
-        }
+        let start = zones.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, session.out.lang);
+        session.hint(text!("cli-booked-twice", start, id, version = booking.version));
         overlapping.push(id);
     }
     overlapping
@@ -363,12 +324,9 @@ async fn amend_patient(args: AmendArgs, session: &Session) -> Result<Exit> {
         }
         _ => args.who.read()?,
     };
-    let request = AmendPatientRequest {
-        header: None,
-        patient_id: patient.to_wire(),
-        seen_version: args.seen_version,
-        demographics: Some(who),
-    };
+    let patient_id = patient.to_wire();
+    let request =
+        AmendPatientRequest { header: None, patient_id, seen_version: args.seen_version, demographics: Some(who) };
     let written = cluster.amend_patient(&header, request).await;
     session.print_write_outcome(WriteTarget { action: "patient.amend", object: patient }, &header, written)
 }
@@ -449,8 +407,7 @@ fn patient_view(lang: Lang, as_of: Option<&AsOf>, patient: &Patient, names: &Nam
 }
 
 fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: bool) -> Report {
-    let head = object! { more: bool = more, ..report_as_of_fields(as_of) };
-    let is_version_wide = !patients.iter().any(|patient| is_provisional(patient.version));
+    let head = object! { more: bool = more };
     let table = Table::of(patients)
         .left(Phrase("name"), |patient| {
             let who = displayed_demographics(patient);
@@ -460,15 +417,12 @@ fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: b
             }
         })
         .left(Phrase("cpf"), |patient| format_cpf(&displayed_demographics(patient).cpf, lang))
-        .left(Phrase("birth-date"), |patient| {
-            time::format_birth_date(&displayed_demographics(patient).birth_date, lang)
-        })
+        .left(Phrase("birth-date"), |one| time::format_birth_date(&displayed_demographics(one).birth_date, lang))
         .wide(Phrase("phones"), |patient| displayed_demographics(patient).phones.join(", "))
         .left(Phrase("id"), |patient| ids::format_id(&patient.id))
-        .column(Column { wide: is_version_wide, ..Column::number(Phrase("version")) }, |patient| {
-            Cell::version(patient.version)
-        });
-    Report::many("patient_find", "patients", patients.iter().map(to_json), table).with_head(head)
+        .number(Phrase("version"), |patient| Cell::version(patient.version))
+        .wide_if(!patients.iter().any(|patient| is_provisional(patient.version)));
+    Report::many("patient_find", "patients", patients.iter().map(to_json), table).with_head(head).as_of(as_of)
 }
 
 #[cfg(test)]

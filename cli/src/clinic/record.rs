@@ -2,13 +2,12 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::input::DOCUMENT_BYTES_MAX;
+use crate::input::{self, DOCUMENT_BYTES_MAX};
 use crate::output::{Cell, Report, Table};
 use crate::session::names::Names;
 use crate::session::options::{PatientListOptions, WriteOptions};
 use crate::session::{Session, WriteTarget, ids};
-use crate::time::Zone;
-use crate::{input, time};
+use crate::time::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_json::{Object, object};
 use plantao_messages::Lang;
@@ -139,15 +138,13 @@ fn parse_record_id(text: &str) -> Result<Id> {
 async fn get(args: GetArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let response = cluster.record(parse_record_id(&args.record)?, args.version).await?;
-    if response.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
-        session.note(text!("cli-record-withdrawn"));
+    if response.head.as_ref().is_some_and(|head| head.withdrawn) {
+        session.hint(text!("cli-record-withdrawn"));
     }
     if args.raw {
         return session.print_document(response.as_of.as_ref(), &response.document);
     }
-    let names = Names::load_directory(session, &cluster).await;
-    let patient = response.head.iter().map(|head| &*head.patient_id);
-    let names = names.with_patients(session, &cluster, patient).await;
+    let names = Names::load(session, &cluster, response.head.iter().map(|head| &*head.patient_id)).await;
     session.print_list(&record_view(session.out.lang, &load_unit_zones(session, &cluster).await, &response, &names))
 }
 
@@ -199,13 +196,8 @@ async fn amend_record(args: AmendArgs, session: &Session) -> Result<Exit> {
 async fn withdraw_record(args: WithdrawArgs, session: &Session) -> Result<Exit> {
     let object = parse_record_id(&args.record)?;
     let header = session.write_header(&args.write)?;
-    let request = WithdrawRecordRequest {
-        header: None,
-        record_id: object.to_wire(),
-        seen_version: args.seen_version,
-        reason: args.reason,
-        undo: args.undo,
-    };
+    let WithdrawArgs { seen_version, reason, undo, .. } = args;
+    let request = WithdrawRecordRequest { header: None, record_id: object.to_wire(), seen_version, reason, undo };
     let written = session.cluster()?.withdraw_record(&header, request).await;
     session.print_write_outcome(WriteTarget { action: "record.withdraw", object }, &header, written)
 }
@@ -238,14 +230,14 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, records: &[RecordHea
         .wide(Phrase("written"), |head| zone.unit_zone(&head.unit_id).format_minute_with_zone(head.written_ms, lang))
         .wide(Phrase("author"), |head| ids::format_id(&head.author_id))
         .left(Phrase("id"), |head| ids::format_id(&head.id));
-    let mut report = Report::many("record_list", "records", records.iter().map(to_json), table).as_of(as_of);
     let kinds = gaps.iter().map(|gap| gap.kind().as_str_name().trim_start_matches("GAP_KIND_").to_lowercase());
-    report.head.extend(object! { gaps: Vec<String> = kinds.collect() });
-    report
+    let head = object! { gaps: Vec<String> = kinds.collect() };
+    Report::many("record_list", "records", records.iter().map(to_json), table).as_of(as_of).with_head(head)
 }
 
 fn record_view(lang: Lang, zone: &Zone, response: &GetRecordResponse, names: &Names) -> Report {
     let head = response.head.clone().unwrap_or_default();
+    let zone = zone.unit_zone(&head.unit_id);
     let document = String::from_utf8_lossy(&response.document);
     let item = object! {
         reason: &str = response.reason.as_str(),
@@ -258,16 +250,13 @@ fn record_view(lang: Lang, zone: &Zone, response: &GetRecordResponse, names: &Na
         (Phrase("patient"), names.name_or_id(&head.patient_id).into()),
         (Phrase("unit"), names.name_or_id(&head.unit_id).into()),
         (Phrase("kind"), head.kind.into()),
-        (Phrase("authored"), format_authored_time(lang, &zone.unit_zone(&head.unit_id), head.authored_ms).into()),
+        (Phrase("authored"), format_authored_time(lang, &zone, head.authored_ms).into()),
         (Phrase("version"), Cell::version(head.version)),
-        (Phrase("written"), zone.unit_zone(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into()),
+        (Phrase("written"), zone.format_minute_with_zone(head.written_ms, lang).into()),
         (Phrase("author"), ids::format_id(&head.author_id).into()),
     ];
     if head.made_ms != 0 {
-        fields.push((
-            Phrase("outbox-made"),
-            zone.unit_zone(&head.unit_id).format_minute_with_zone(head.made_ms, lang).into(),
-        ));
+        fields.push((Phrase("outbox-made"), zone.format_minute_with_zone(head.made_ms, lang).into()));
     }
     if !response.reason.is_empty() {
         fields.push((Phrase("reason"), response.reason.as_str().into()));

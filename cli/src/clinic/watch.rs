@@ -1,13 +1,12 @@
 //! `plantao watch`: changes as they happen, one line each, until Ctrl-C. The client resumes it after a lost connection.
 
-use crate::clinic::audit::{ModuleArg, module_name};
+use crate::clinic::audit::{MODULES, module_name};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::Format;
-use crate::output::json;
+use crate::output::{Format, json};
+use crate::session::options::choice_parser;
 use crate::session::{Session, ids};
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use clap::Args;
 use plantao_client::services::{WatchError, WatchEvent};
 use plantao_json::object;
@@ -22,8 +21,9 @@ pub(crate) struct WatchArgs {
     from: u64,
     #[arg(long, value_name = "UNIT", help = "help-directory-of-unit")]
     unit: Option<String>,
-    #[arg(long, value_enum, value_name = "MODULE", value_delimiter = ',', help = "help-watch-module")]
-    module: Vec<ModuleArg>,
+    #[arg(long, value_name = "MODULE", value_delimiter = ',', help = "help-watch-module")]
+    #[arg(value_parser = choice_parser(MODULES))]
+    module: Vec<Module>,
     #[arg(long, value_name = "N", help = "help-watch-count")]
     count: Option<u64>,
 }
@@ -34,24 +34,21 @@ pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit> {
     let request = WatchRequest {
         from_index: args.from,
         unit_id: unit.map(|unit| unit.to_wire()).unwrap_or_default(),
-        modules: args.module.into_iter().map(|module| Module::from(module).into()).collect(),
+        modules: args.module.into_iter().map(Into::into).collect(),
     };
     let mut events_left = args.count.unwrap_or(u64::MAX);
     let mut events = std::pin::pin!(calls.client().watch(request));
-    while events_left > 0 {
-        let event = match events.next().await {
-            Some(event) => event.map_err(watch_failure)?,
-            None => break,
-        };
-        match event {
+    while events_left > 0
+        && let Some(event) = events.next().await
+    {
+        match event.map_err(watch_failure)? {
             WatchEvent::Started { from_index } | WatchEvent::Resumed { from_index } => {
                 session.note(text!("cli-watching", from = from_index));
             }
             WatchEvent::Progress { .. } => {}
             WatchEvent::Change(change) => {
-                session
-                    .out
-                    .write_raw(format_line(session.out.format, session.out.lang, &session.zone, &change).as_bytes())?;
+                let line = format_line(session.out.format, session.out.lang, &session.zone, &change);
+                session.out.write_raw(line.as_bytes())?;
                 events_left -= 1;
             }
         }

@@ -3,17 +3,15 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::monitoring::status;
-use crate::monitoring::status::{ClusterStatus, StatusProbe};
+use crate::monitoring::status::{self, ClusterStatus, StatusProbe};
 use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::Args;
-use plantao_client::AdminNode;
-use plantao_client::Cluster;
 use plantao_client::services::TransferError;
+use plantao_client::{AdminNode, Cluster};
 use plantao_json::object;
 use plantao_messages::Lang;
-use plantao_proto::admin::v1::{StandForElectionRequest, TransferLeadershipRequest};
+use plantao_proto::admin::v1::{Member, StandForElectionRequest, StandForElectionResponse, TransferLeadershipRequest};
 use plantao_text::{Phrase, code, text};
 
 /// Error codes after which only an election remains: the leader did not hand over in time, or its Raft has stopped.
@@ -30,8 +28,6 @@ pub(crate) struct FailoverArgs {
 }
 
 struct FailoverResult {
-    to: u64,
-    name: String,
     term: u64,
     changed: bool,
     elected: bool,
@@ -42,58 +38,40 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
     let probes = status::poll_status(&cluster).await;
-    let status_before =
-        ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
-    let member = status_before.find_member(&args.to);
-    let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: args.to.clone() })?;
-    let id = member.node_id;
-    let name = member.name.clone();
+    let status_before = ClusterStatus::merge(&probes).ok_or_else(|| status::connect_failure(&probes))?;
+    let Member { node_id: id, name, .. } = status_before.member(&args.to)?.clone();
     let node = find_admin_endpoint(&cluster, &probes, id)
         .ok_or_else(|| Failure::Connect { why: text!("cli-no-answer", name).to_string() })?;
     let from = status_before.leader.as_ref().map(|leader| leader.name.clone());
     session.note(text!("lead-failover-plan", from, to = name));
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let leader = status_before.leader.as_ref().map(|leader| leader.id).filter(|leader| *leader != id);
-    let handed = match leader {
-        Some(expect_leader_id) => {
-            let request =
-                TransferLeadershipRequest { to_node_id: id, expect_leader_id, reason: reason.clone(), failback: false };
-            match cluster.transfer_leadership(request).await {
-                Ok(result) => Some(FailoverResult {
-                    to: id,
-                    name: name.clone(),
-                    term: result.term,
-                    changed: true,
-                    elected: false,
-                    leader_silent_ms: None,
-                }),
-                Err(TransferError::NoLeader) => None,
-                Err(TransferError::Call(error)) => match Failure::from_leadership_error(error) {
-                    Failure::Refused { code, .. } if HANDOVER_FAILED_CODES.contains(&code) => None,
-                    Failure::Connect { .. } => None,
-                    failure => return Err(failure),
-                },
-            }
+    if let Some(expect_leader_id) = leader {
+        let request =
+            TransferLeadershipRequest { to_node_id: id, expect_leader_id, reason: reason.clone(), failback: false };
+        if let Some(term) = try_handover(&cluster, request).await? {
+            let result = FailoverResult { term, changed: true, elected: false, leader_silent_ms: None };
+            return session.print_result(&failover_report(session.out.lang, id, &name, &result));
         }
-        None => None,
-    };
-    let result = match handed {
-        Some(result) => result,
-        None => {
-            let campaign = node.stand_for_election(StandForElectionRequest { node_id: id, reason }).await;
-            let campaign = campaign.map_err(Failure::from_leadership_error)?;
-            let leader_silent_ms = campaign.leader_silent_ms;
-            FailoverResult {
-                to: id,
-                name,
-                term: campaign.term,
-                changed: campaign.changed,
-                elected: campaign.changed,
-                leader_silent_ms,
-            }
-        }
-    };
-    session.print_result(&failover_report(session.out.lang, &result))
+    }
+    let campaign = node.stand_for_election(StandForElectionRequest { node_id: id, reason }).await;
+    let StandForElectionResponse { term, changed, leader_silent_ms, .. } =
+        campaign.map_err(Failure::from_leadership_error)?;
+    let result = FailoverResult { term, changed, elected: changed, leader_silent_ms };
+    session.print_result(&failover_report(session.out.lang, id, &name, &result))
+}
+
+/// Asks the leader to hand over, and returns the new term. `None` means that only an election remains.
+async fn try_handover(cluster: &Cluster, request: TransferLeadershipRequest) -> Result<Option<u64>> {
+    match cluster.transfer_leadership(request).await {
+        Ok(result) => Ok(Some(result.term)),
+        Err(TransferError::NoLeader) => Ok(None),
+        Err(TransferError::Call(error)) => match Failure::from_leadership_error(error) {
+            Failure::Refused { code, .. } if HANDOVER_FAILED_CODES.contains(&code) => Ok(None),
+            Failure::Connect { .. } => Ok(None),
+            failure => Err(failure),
+        },
+    }
 }
 
 /// Finds the admin endpoint that answered with node id `id`.
@@ -102,15 +80,15 @@ fn find_admin_endpoint(cluster: &Cluster, probes: &[StatusProbe], id: u64) -> Op
     cluster.admin_nodes().iter().find(|node| node.address() == probe.address).cloned()
 }
 
-fn failover_report(lang: Lang, result: &FailoverResult) -> Report {
+fn failover_report(lang: Lang, node_id: u64, node: &str, result: &FailoverResult) -> Report {
     let say = if result.changed {
-        text!("lead-leads", node = result.name, term = result.term, elected = result.elected)
+        text!("lead-leads", node, term = result.term, elected = result.elected)
     } else {
-        text!("lead-leads-already", node = result.name)
+        text!("lead-leads-already", node)
     };
     let item = object! {
-        to_node_id: u64 = result.to,
-        to: &str = &result.name,
+        to_node_id: u64 = node_id,
+        to: &str = node,
         term: u64 = result.term,
         changed: bool = result.changed,
         elected: bool = result.elected,
@@ -126,14 +104,7 @@ pub(crate) mod samples {
     use super::*;
 
     pub(crate) fn sample_report(lang: Lang) -> Report {
-        let result = FailoverResult {
-            to: 2,
-            name: "jardins".into(),
-            term: 20,
-            changed: true,
-            elected: true,
-            leader_silent_ms: Some(8_200),
-        };
-        failover_report(lang, &result)
+        let result = FailoverResult { term: 20, changed: true, elected: true, leader_silent_ms: Some(8_200) };
+        failover_report(lang, 2, "jardins", &result)
     }
 }

@@ -107,11 +107,9 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
 /// Chooses a node with the root key, which alone can decrypt the gateway's secrets. Prefers the leader, which is most up to date.
 async fn choose_node_with_root_key(cluster: &Cluster) -> Result<(AdminNode, GetStatusResponse)> {
     let probes = status::poll_status(cluster).await;
-    let why = status::first_error(&probes);
-    let answers =
-        cluster.admin_nodes().iter().zip(probes).filter_map(|(admin, probes)| Some((admin, probes.answer.ok()?)));
+    let answers = status::answering_nodes(cluster, &probes);
     let chosen = answers.max_by_key(|(_, own)| (own.leader_id != 0, own.unsealed, own.role() == NodeRole::Leader));
-    chosen.map(|(admin, status)| (admin.clone(), status)).ok_or(Failure::Connect { why })
+    chosen.map(|(admin, status)| (admin.clone(), status.clone())).ok_or_else(|| status::connect_failure(&probes))
 }
 
 fn build_open_request(args: OpenArgs, previous: Door) -> Result<OpenDoorRequest> {
@@ -143,22 +141,16 @@ fn build_open_request(args: OpenArgs, previous: Door) -> Result<OpenDoorRequest>
 fn gateway_report(gateway: &Door, session: &Session) -> Report {
     let lang = session.out.lang;
     let at = |port| format!("{}:{port}", gateway.name);
+    let until = session.zone.format_minute(gateway.certificate_not_after_ms, lang);
     let mut footer = vec![match gateway.open {
-        true => say!(
-            lang,
-            "gateway-open",
-            address = at(gateway.port),
-            until = session.zone.format_minute(gateway.certificate_not_after_ms, lang)
-        ),
+        true => say!(lang, "gateway-open", address = at(gateway.port), until),
         false => say!(lang, "gateway-closed"),
     }];
-    footer.extend(
-        (gateway.open && gateway.programs_port != 0)
-            .then(|| say!(lang, "gateway-programs", address = at(gateway.programs_port))),
-    );
-    footer.extend(
-        (!gateway.caa_record.is_empty()).then(|| say!(lang, "gateway-caa-record", record = gateway.caa_record)),
-    );
+    if gateway.open && gateway.programs_port != 0 {
+        footer.push(say!(lang, "gateway-programs", address = at(gateway.programs_port)));
+    }
+    let record = &gateway.caa_record;
+    footer.extend((!record.is_empty()).then(|| say!(lang, "gateway-caa-record", record)));
     footer.extend(unit_readiness_lines(gateway, lang));
     let table = Table::default().with_footer(footer);
     Report::one("door", "door", gateway_json(gateway), table)

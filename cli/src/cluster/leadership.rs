@@ -3,9 +3,8 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
-use crate::output::{Report, Table};
+use crate::output::{Cell, Report, Table};
 use crate::session::Session;
 use crate::time;
 use clap::{Args, Subcommand};
@@ -31,9 +30,9 @@ pub(crate) struct NodeChangeArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmationArgs {
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true, help = "help-lead-consent-reason")]
-    reason: String,
+    pub(super) reason: String,
     #[arg(long, help = "help-door-close-yes")]
-    yes: bool,
+    pub(super) yes: bool,
 }
 
 /// The end time, the reason and the confirmation of a pause or a maintenance.
@@ -98,8 +97,8 @@ pub(crate) enum MaintenanceCommand {
 
 /// Runs a command about one node.
 pub(crate) async fn run_node_command(command: NodeCommand, session: &Session) -> Result<Exit> {
-    let (cluster, label) = session.admin_cluster_and_label()?;
-    let status = fetch_status(&cluster).await?;
+    let policy = PolicyClient::open(session)?;
+    let status = ClusterStatus::fetch(&policy.cluster).await?;
     let (change, message, consent) = match command {
         NodeCommand::Drain(args) => {
             let (id, node) = find_member(&status, &args.node)?;
@@ -117,28 +116,20 @@ pub(crate) async fn run_node_command(command: NodeCommand, session: &Session) ->
             None => (Change::PreferNodeId(0), text!("lead-preferred-line", node = ""), args.consent),
         },
     };
-    change_policy(&cluster, session, &label, PolicyChange { change, message, consent }).await
+    policy.change(change, message, consent).await
 }
 
 /// Pauses automatic changes of leader.
 pub(crate) async fn pause_automation(args: TimedChangeArgs, session: &Session) -> Result<Exit> {
-    let (cluster, label) = session.admin_cluster_and_label()?;
+    let policy = PolicyClient::open(session)?;
     let at = session.zone.parse_future(&args.until)?;
     let message = text!("lead-paused", until = session.zone.format_minute(at, session.out.lang));
-    change_policy(
-        &cluster,
-        session,
-        &label,
-        PolicyChange { change: Change::PauseUntilMs(at), message, consent: args.consent },
-    )
-    .await
+    policy.change(Change::PauseUntilMs(at), message, args.consent).await
 }
 
 /// Ends a pause.
 pub(crate) async fn resume_automation(consent: ConfirmationArgs, session: &Session) -> Result<Exit> {
-    let (cluster, label) = session.admin_cluster_and_label()?;
-    let wanted = PolicyChange { change: Change::Resume(Nothing {}), message: text!("lead-resumed"), consent };
-    change_policy(&cluster, session, &label, wanted).await
+    PolicyClient::open(session)?.change(Change::Resume(Nothing {}), text!("lead-resumed"), consent).await
 }
 
 /// Begins or ends the maintenance of one node, or of the whole cluster.
@@ -150,22 +141,19 @@ pub(crate) async fn run_maintenance_command(command: MaintenanceCommand, session
 }
 
 async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Result<Exit> {
-    let (cluster, label) = session.admin_cluster_and_label()?;
+    let policy = PolicyClient::open(session)?;
     let TimedChangeArgs { until, consent } = args.window;
     let until_ms = session.zone.parse_future(&until)?;
     let until = session.zone.format_minute(until_ms, session.out.lang);
     let Some(node) = args.node else {
-        let change = Change::MaintenanceUntilMs(until_ms);
-        let message = text!("lead-maintained", until);
-        return change_policy(&cluster, session, &label, PolicyChange { change, message, consent }).await;
+        return policy.change(Change::MaintenanceUntilMs(until_ms), text!("lead-maintained", until), consent).await;
     };
-    let (node_id, node) = find_member(&fetch_status(&cluster).await?, &node)?;
+    let (node_id, node) = find_member(&ClusterStatus::fetch(&policy.cluster).await?, &node)?;
     let change = Change::NodeMaintenance(NodeMaintenance { node_id, until_ms, force: args.force });
-    let wanted = PolicyChange { change, message: text!("lead-node-maintained", node, until), consent };
-    wanted.confirm(session, &label)?;
-    let (summary, changed) = wanted.send(&cluster).await?;
+    policy.confirm(text!("lead-node-maintained", node, until), &consent)?;
+    let (summary, changed) = policy.send(change, consent).await?;
     let has_moved = |now: &ClusterStatus| now.leader.as_ref().is_some_and(|leader| leader.id != node_id);
-    if !wait_for_status(&cluster, session.timeout(), has_moved).await {
+    if !wait_for_status(&policy.cluster, session.timeout(), has_moved).await {
         let why = text!("lead-not-moved", node).to_string();
         return Err(Failure::Refused { code: code::NO_CANDIDATE, why, help: None });
     }
@@ -174,34 +162,26 @@ async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Res
     Ok(Exit::Done)
 }
 
-async fn stop_maintenance(
-    MaintenanceStopArgs { node, wait, consent }: MaintenanceStopArgs,
-    session: &Session,
-) -> Result<Exit> {
-    let (cluster, label) = session.admin_cluster_and_label()?;
+async fn stop_maintenance(args: MaintenanceStopArgs, session: &Session) -> Result<Exit> {
+    let MaintenanceStopArgs { node, wait, consent } = args;
+    let policy = PolicyClient::open(session)?;
+    let fetch_status = || ClusterStatus::fetch(&policy.cluster);
     let Some(node) = node else {
-        let wanted = PolicyChange {
-            change: Change::StopMaintenance(Nothing {}),
-            message: text!("lead-maintenance-over"),
-            consent,
-        };
-        let exit = change_policy(&cluster, session, &label, wanted).await?;
+        let exit = policy.change(Change::StopMaintenance(Nothing {}), text!("lead-maintenance-over"), consent).await?;
         let moment = |at| session.zone.format_minute(at, session.out.lang);
-        if let Some(left) = fetch_status(&cluster).await.ok().and_then(|now| now.describe_node_maintenance(&moment)) {
-            session.out.print_note(&left);
+        if let Some(left) = fetch_status().await.ok().and_then(|now| now.describe_node_maintenance(&moment)) {
+            session.note(left);
         }
         return Ok(exit);
     };
-    let (node_id, node) = find_member(&fetch_status(&cluster).await?, &node)?;
-    let wanted =
-        PolicyChange { change: Change::UndrainNodeId(node_id), message: text!("lead-node-returns", node), consent };
-    wanted.confirm(session, &label)?;
+    let (node_id, node) = find_member(&fetch_status().await?, &node)?;
+    policy.confirm(text!("lead-node-returns", node), &consent)?;
     // The window ends after the wait, so that a server that is still starting causes no e-mail.
     let works = |now: &ClusterStatus| now.counts_as_spare(node_id) && now.is_web_app_reachable(node_id);
-    let is_back = wait_for_status(&cluster, Duration::from_secs(wait), works).await;
-    let (summary, changed) = wanted.send(&cluster).await?;
+    let is_back = wait_for_status(&policy.cluster, Duration::from_secs(wait), works).await;
+    let (summary, changed) = policy.send(Change::UndrainNodeId(node_id), consent).await?;
     if !is_back {
-        let why = match fetch_status(&cluster).await {
+        let why = match fetch_status().await {
             Ok(now) if now.counts_as_spare(node_id) => text!("lead-web-app-not-back", node, seconds = wait),
             _ => text!("lead-not-back", node, seconds = wait),
         };
@@ -214,7 +194,7 @@ async fn stop_maintenance(
 /// Whether the status meets `condition` within `limit`.
 async fn wait_for_status(cluster: &Cluster, limit: Duration, condition: impl Fn(&ClusterStatus) -> bool) -> bool {
     let until = Instant::now() + limit;
-    while !fetch_status(cluster).await.is_ok_and(|now| condition(&now)) {
+    while !ClusterStatus::fetch(cluster).await.is_ok_and(|now| condition(&now)) {
         if Instant::now() >= until {
             return false;
         }
@@ -224,74 +204,58 @@ async fn wait_for_status(cluster: &Cluster, limit: Duration, condition: impl Fn(
 }
 
 /// Schedules a switchover. The cluster checks its safety at the scheduled time.
-pub(crate) async fn schedule_switchover(
-    at: &str,
-    to: Option<&str>,
-    reason: String,
-    yes: bool,
-    session: &Session,
-) -> Result<Exit> {
-    let (cluster, label) = session.admin_cluster_and_label()?;
+pub(crate) async fn schedule(at: &str, to: Option<&str>, consent: ConfirmationArgs, session: &Session) -> Result<Exit> {
+    let policy = PolicyClient::open(session)?;
     let at_ms = session.zone.parse_future(at)?;
     let (to_node_id, to) = match to {
-        Some(text) => find_member(&fetch_status(&cluster).await?, text)?,
+        Some(text) => find_member(&ClusterStatus::fetch(&policy.cluster).await?, text)?,
         None => (0, say!(session.out.lang, "cli-any-voter")),
     };
     let message = text!("lead-scheduled-line", to, at = session.zone.format_minute(at_ms, session.out.lang));
-    let change = Change::Schedule(ScheduledSwitchover { at_ms, to_node_id });
-    change_policy(
-        &cluster,
-        session,
-        &label,
-        PolicyChange { change, message, consent: ConfirmationArgs { reason, yes } },
-    )
-    .await
+    policy.change(Change::Schedule(ScheduledSwitchover { at_ms, to_node_id }), message, consent).await
 }
 
 /// Cancels the scheduled switchover.
 pub(crate) async fn cancel_scheduled_switchover(consent: ConfirmationArgs, session: &Session) -> Result<Exit> {
-    let (cluster, label) = session.admin_cluster_and_label()?;
-    let wanted =
-        PolicyChange { change: Change::CancelSchedule(Nothing {}), message: text!("lead-schedule-cancelled"), consent };
-    change_policy(&cluster, session, &label, wanted).await
+    let change = Change::CancelSchedule(Nothing {});
+    PolicyClient::open(session)?.change(change, text!("lead-schedule-cancelled"), consent).await
 }
 
-struct PolicyChange {
-    change: Change,
-    message: Text,
-    consent: ConfirmationArgs,
+/// Changes a cluster's policy for automatic changes of leadership.
+struct PolicyClient<'a> {
+    session: &'a Session,
+    cluster: Cluster,
+    label: String,
 }
 
-impl PolicyChange {
-    fn confirm(&self, session: &Session, label: &str) -> Result<()> {
-        session.note(text!("cli-planned", say = self.message));
-        session.confirm(self.consent.yes, &text!("cli-ask", label))
+impl<'a> PolicyClient<'a> {
+    fn open(session: &'a Session) -> Result<Self> {
+        session.admin_cluster_and_label().map(|(cluster, label)| Self { session, cluster, label })
+    }
+
+    /// Confirms, sends and reports a change, which `message` describes.
+    async fn change(&self, change: Change, message: Text, consent: ConfirmationArgs) -> Result<Exit> {
+        self.confirm(message, &consent)?;
+        let (summary, changed) = self.send(change, consent).await?;
+        self.session.print_result(&summary.report(self.session.out.lang, changed))
+    }
+
+    fn confirm(&self, message: Text, consent: &ConfirmationArgs) -> Result<()> {
+        self.session.note(text!("cli-planned", say = message));
+        self.session.confirm(consent.yes, &text!("cli-ask", label = self.label))
     }
 
     /// Sends the change to the leader. Also returns whether it changed anything.
-    async fn send(self, cluster: &Cluster) -> Result<(PolicyChangeSummary, bool)> {
-        let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
-        let summary = PolicyChangeSummary::new(&self.change);
-        let request = SetLeadPolicyRequest { reason: self.consent.reason, change: Some(self.change) };
+    async fn send(&self, change: Change, consent: ConfirmationArgs) -> Result<(PolicyChangeSummary, bool)> {
+        let (leader, _) = self.cluster.find_leader().await.ok_or(Failure::NoLeader)?;
+        let summary = PolicyChangeSummary::new(&change);
+        let request = SetLeadPolicyRequest { reason: consent.reason, change: Some(change) };
         Ok((summary, leader.set_lead_policy(request).await.map_err(Failure::from_leadership_error)?.changed))
     }
 }
 
-async fn fetch_status(cluster: &Cluster) -> Result<ClusterStatus> {
-    let probes = status::poll_status(cluster).await;
-    ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })
-}
-
 fn find_member(status: &ClusterStatus, text: &str) -> Result<(u64, String)> {
-    let member = status.find_member(text);
-    let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })?;
-    Ok((member.node_id, member.name.clone()))
-}
-
-async fn change_policy(cluster: &Cluster, session: &Session, label: &str, wanted: PolicyChange) -> Result<Exit> {
-    wanted.confirm(session, label)?;
-    let (summary, changed) = wanted.send(cluster).await?;
-    session.print_result(&summary.report(session.out.lang, changed))
+    status.member(text).map(|member| (member.node_id, member.name.clone()))
 }
 
 /// The fields of a change in JSON.
@@ -320,14 +284,13 @@ impl PolicyChangeSummary {
     }
 
     fn report(&self, lang: Lang, changed: bool) -> Report {
-        let word = if changed { Phrase("confirmed") } else { Phrase("already-so") };
         let value = object! {
             action: &str = self.action,
             changed: bool = changed,
             node_id: Option<u64> = self.node_id,
             at: Option<String> = self.at_ms.and_then(time::rfc3339),
         };
-        let table = Table::from_fields(lang, vec![(Phrase("outcome"), lang.localize(word).into())]);
+        let table = Table::from_fields(lang, vec![(Phrase("outcome"), Cell::outcome(lang, changed))]);
         Report::one("lead_policy", "lead_policy", value, table)
     }
 }

@@ -8,9 +8,8 @@
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::monitoring::servers::{PolledServers, Server};
-use crate::monitoring::status;
-use crate::monitoring::status::ClusterStatus;
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::monitoring::status::{self, ClusterStatus};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::topology::Topology;
@@ -18,6 +17,7 @@ use plantao_client::{Cluster, Error};
 use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, Process, RestartProcessRequest};
+use plantao_proto::refusal::received_text;
 use plantao_text::{Phrase, Text, text};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -80,11 +80,8 @@ struct RollingRestart<'a> {
 pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let lang = session.out.lang;
-    let run = RollingRestart {
-        args: &args,
-        cluster: &cluster,
-        lang: if session.out.format.is_json() { Lang::En } else { lang },
-    };
+    let report_lang = if session.out.format.is_json() { Lang::En } else { lang };
+    let run = RollingRestart { args: &args, cluster: &cluster, lang: report_lang };
     if args.outdated {
         sleep(WEB_APP_REPORT_DELAY_MAX).await;
     }
@@ -145,6 +142,11 @@ impl RestartStep<'_> {
         self.process.page.is_empty()
     }
 
+    /// Returns the version that the process runs after this step.
+    fn version(&self) -> &str {
+        if let RestartOutcome::Restarted(version) = &self.outcome { version } else { &self.process.version }
+    }
+
     fn uptime_min(&self) -> Duration {
         if self.is_node() { NODE_UPTIME_MIN } else { WEB_APP_UPTIME_MIN }
     }
@@ -167,22 +169,15 @@ impl RollingRestart<'_> {
         let mut steps = Vec::new();
         for server in chosen {
             let processes = server.fetch_processes(0, self.lang).await?.into_iter();
-            let was_working = server
-                .answer
-                .as_ref()
-                .is_some_and(|(_, own)| own.leader_id != 0 && (own.unsealed || !server.member.keyed));
-            steps.extend(processes.map(|process| RestartStep {
-                server,
-                process,
-                was_working,
-                outcome: RestartOutcome::Planned,
-            }));
+            let works = |own: &GetStatusResponse| own.leader_id != 0 && (own.unsealed || !server.member.keyed);
+            let was_working = server.answer.as_ref().is_some_and(|(_, own)| works(own));
+            let plan = |process| RestartStep { server, process, was_working, outcome: RestartOutcome::Planned };
+            steps.extend(processes.map(plan));
         }
         steps.retain(|step| !(self.args.page && step.is_node()));
         if steps.is_empty() {
-            return Err(Failure::NotFoundOnNode {
-                why: say!(self.lang, "process-no-page", node = self.args.node.as_deref().unwrap_or("*")),
-            });
+            let why = say!(self.lang, "process-no-page", node = self.args.node.as_deref().unwrap_or("*"));
+            return Err(Failure::NotFoundOnNode { why });
         }
         // An unresponsive web app is included, because its version is unknown.
         steps.retain(|step| !self.args.outdated || step.process.outdated || !step.process.answers);
@@ -214,9 +209,8 @@ impl RollingRestart<'_> {
                 }
             }
         };
-        timeout(Duration::from_secs(self.args.wait) + step.uptime_min(), restarting)
-            .await
-            .unwrap_or(Ok(RestartOutcome::Missing))
+        let time_max = Duration::from_secs(self.args.wait) + step.uptime_min();
+        timeout(time_max, restarting).await.unwrap_or(Ok(RestartOutcome::Missing))
     }
 
     async fn wait_until_ready(&self, step: &RestartStep<'_>) {
@@ -257,10 +251,7 @@ impl RollingRestart<'_> {
             sleep(POLL_INTERVAL).await;
             match self.fetch_process(step).await {
                 Some(process) if process.run == old_run_id && !process.obstacle.is_empty() => {
-                    return self.refusal(
-                        step,
-                        plantao_proto::refusal::received_text(process.obstacle_text.as_ref(), process.obstacle),
-                    );
+                    return self.refusal(step, received_text(process.obstacle_text.as_ref(), process.obstacle));
                 }
                 Some(process) if process.run != old_run_id && self.is_working(step).await => {
                     let since =
@@ -277,10 +268,10 @@ impl RollingRestart<'_> {
 
     /// A web app works if it reports. A node that did not work before the restart only has to answer.
     async fn is_working(&self, step: &RestartStep<'_>) -> bool {
+        let id = step.server.member.node_id;
         !step.is_node()
             || !step.was_working
-            || ClusterStatus::merge(&status::poll_status(self.cluster).await)
-                .is_some_and(|now| now.is_node_working(step.server.member.node_id))
+            || ClusterStatus::poll(self.cluster).await.is_some_and(|now| now.is_node_working(id))
     }
 
     async fn fetch_process(&self, step: &RestartStep<'_>) -> Option<Process> {
@@ -294,38 +285,38 @@ impl RollingRestart<'_> {
 
     fn report(&self, steps: &[RestartStep<'_>]) -> Report {
         let lang = self.lang;
-        let mut values = Vec::new();
-        let mut table =
-            Table::new([Phrase("what"), Phrase("outcome"), Phrase("version")].map(Column::left).into(), Vec::new());
-        for step in steps {
-            let (key, text, tone, why) = match &step.outcome {
-                RestartOutcome::Planned => ("planned", say!(lang, "process-planned"), Tone::Plain, None),
-                RestartOutcome::Restarted(_) => ("back", say!(lang, "process-back"), Tone::Good, None),
-                RestartOutcome::Refused(why) => {
-                    ("refused", say!(lang, "process-refused"), Tone::Warn, Some(why.clone()))
-                }
-                RestartOutcome::Missing => (
-                    "missing",
-                    say!(lang, "process-missing"),
-                    Tone::Bad,
-                    Some(say!(lang, "process-not-back", name = step.label(lang), seconds = self.args.wait)),
-                ),
-                RestartOutcome::Skipped => ("untouched", say!(lang, "process-untouched"), Tone::Plain, None),
-            };
-            let version =
-                if let RestartOutcome::Restarted(version) = &step.outcome { version } else { &step.process.version };
-            let web_app = (!step.is_node()).then_some(&step.process.page);
-            values.push(object! {
+        let labels = |step: &RestartStep<'_>| match step.outcome {
+            RestartOutcome::Planned => ("planned", say!(lang, "process-planned").into()),
+            RestartOutcome::Restarted(_) => ("back", Cell::new(say!(lang, "process-back"), Tone::Good)),
+            RestartOutcome::Refused(_) => ("refused", Cell::new(say!(lang, "process-refused"), Tone::Warn)),
+            RestartOutcome::Missing => ("missing", Cell::new(say!(lang, "process-missing"), Tone::Bad)),
+            RestartOutcome::Skipped => ("untouched", say!(lang, "process-untouched").into()),
+        };
+        let seconds = self.args.wait;
+        let why = |step: &RestartStep<'_>| match &step.outcome {
+            RestartOutcome::Refused(why) => Some(why.clone()),
+            RestartOutcome::Missing => Some(say!(lang, "process-not-back", name = step.label(lang), seconds)),
+            _ => None,
+        };
+        let values = steps.iter().map(|step| {
+            let (outcome, _) = labels(step);
+            object! {
                 node: &str = &step.server.member.name,
-                page: Option<&String> = web_app,
-                outcome: &str = key,
-                version: &str = version,
-                why: Option<&str> = why.as_deref(),
-            });
-            table.rows.push(vec![step.label(lang).into(), Cell { text, tone }, version.as_str().into()]);
-            table.footer.extend(why);
-        }
-        table.footer.extend(steps.is_empty().then(|| say!(lang, "process-nothing-outdated")));
+                page: Option<&String> = (!step.is_node()).then_some(&step.process.page),
+                outcome: &str = outcome,
+                version: &str = step.version(),
+                why: Option<String> = why(step),
+            }
+        });
+        let nothing = steps.is_empty().then(|| say!(lang, "process-nothing-outdated"));
+        let table = Table::of(steps)
+            .left(Phrase("what"), |step| step.label(lang))
+            .left(Phrase("outcome"), |step| {
+                let (_, cell) = labels(step);
+                cell
+            })
+            .left(Phrase("version"), RestartStep::version)
+            .with_footer(steps.iter().filter_map(why).chain(nothing));
         Report::many("restart", "steps", values, table)
     }
 }

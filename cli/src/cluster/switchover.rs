@@ -1,15 +1,13 @@
 //! `plantao switchover` and `plantao failback`: a planned change of leader. The CLI shows the plan first. The cluster checks that
 //! the change is safe, and hands over only to a voter that has caught up.
 
-use crate::cluster::leadership;
-use crate::cluster::leadership::ConfirmationArgs;
+use crate::cluster::leadership::{self, ConfirmationArgs};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
+use crate::monitoring::history;
 use crate::monitoring::status::{ClusterStatus, StatusFormatter};
-use crate::monitoring::{history, status};
 use crate::output::{Report, Table};
 use crate::session::Session;
-use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::Cluster;
 use plantao_client::services::TransferError;
@@ -58,7 +56,7 @@ pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<E
     }
     if let Some(at) = &args.at {
         let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
-        return leadership::schedule_switchover(at, args.to.as_deref(), reason, args.yes, session).await;
+        return leadership::schedule(at, args.to.as_deref(), ConfirmationArgs { reason, yes: args.yes }, session).await;
     }
     let is_failback = false;
     transfer_leadership(args, is_failback, session).await
@@ -77,13 +75,7 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
     let status_before = print_status(&cluster, session, &label, &text!("cli-before")).await?;
     let leader = status_before.leader.clone().ok_or(Failure::NoLeader)?;
-    let to = match &args.to {
-        Some(text) => {
-            let member = status_before.find_member(text);
-            Some(member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.clone() })?.clone())
-        }
-        None => None,
-    };
+    let to = args.to.as_deref().map(|text| status_before.member(text)).transpose()?;
     if let Some(expected) = &args.expect_leader
         && status_before.find_member(expected).map(|member| member.node_id) != Some(leader.id)
     {
@@ -95,7 +87,7 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
         to = to.as_ref().map_or_else(|| say!(session.out.lang, "cli-any-voter"), |member| member.name.clone()),
         behind = to.as_ref().and_then(|member| status_before.lag_entries(member.node_id))
     ));
-    session.out.print_note(&estimate_interruption(&cluster).await);
+    session.note(estimate_interruption(&cluster).await);
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let request = TransferLeadershipRequest {
         to_node_id: to.map_or(0, |member| member.node_id),
@@ -136,11 +128,9 @@ async fn estimate_interruption(cluster: &Cluster) -> Text {
 
 /// Prints the cluster's status on standard error, before or after the switchover.
 async fn print_status(cluster: &Cluster, session: &Session, label: &str, moment: &Text) -> Result<ClusterStatus> {
-    let probes = status::poll_status(cluster).await;
-    let status = ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
+    let status = ClusterStatus::fetch(cluster).await?;
     if !session.out.format.is_json() && !session.out.quiet {
-        let now_ms = time::now_ms();
-        let report = status.report(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms });
+        let report = status.report(&StatusFormatter::new(session, label));
         session.out.print_note(moment);
         let style = crate::output::Style { coloured: false, ..session.out.style };
         session.out.print_stderr(report.table.render_narrow(session.out.lang, style).trim_end());

@@ -36,11 +36,8 @@ pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit
     let (cluster, label) = session.admin_cluster_and_label()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
-    let request = CreateJoinTokenRequest {
-        keyed: !args.off_site,
-        voter: !args.learner,
-        lifetime_ms: args.hours.saturating_mul(HOUR_MS),
-    };
+    let lifetime_ms = args.hours.saturating_mul(HOUR_MS);
+    let request = CreateJoinTokenRequest { keyed: !args.off_site, voter: !args.learner, lifetime_ms };
     let created = leader.create_join_token(request).await?;
     let item =
         object! { token: &str = &created.token, not_after: Option<String> = time::rfc3339(created.not_after_ms) };

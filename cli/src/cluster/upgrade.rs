@@ -4,10 +4,11 @@
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::monitoring::status;
-use crate::output::{Cell, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone, or_dash};
 use crate::session::{ConfirmationSubject, Session};
 use crate::time;
 use clap::{Args, Subcommand};
+use itertools::Itertools;
 use plantao_client::{AdminNode, Cluster};
 use plantao_json::object;
 use plantao_messages::Lang;
@@ -59,19 +60,13 @@ async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(Ad
     if !session.global.stale {
         return Err(Failure::NoLeader);
     }
-    let nodes = cluster.admin_nodes().to_vec();
-    let mut first = None;
+    let nodes = cluster.admin_nodes();
     let results = futures_util::future::join_all(nodes.iter().map(AdminNode::get_upgrade)).await;
-    let mut answers = Vec::new();
-    for (node, answer) in nodes.into_iter().zip(results) {
-        match answer {
-            Ok(answer) => answers.push((node, answer)),
-            Err(error) => first = first.or(Some(error)),
-        }
-    }
+    let results = nodes.iter().zip(results).map(|(node, answer)| answer.map(|answer| (node.clone(), answer)));
+    let (answers, errors): (Vec<_>, Vec<_>) = results.partition_result();
     // The node that knows the highest format level is the most up to date.
     let newest = answers.into_iter().max_by_key(|(_, one)| (one.level, one.term));
-    newest.ok_or_else(|| first.map_or(Failure::NoLeader, Failure::from))
+    newest.ok_or_else(|| errors.into_iter().next().map_or(Failure::NoLeader, Failure::from))
 }
 
 /// Returns the newest format level that every node supports. `None` if a node does not answer.
@@ -101,12 +96,8 @@ fn report(
 ) -> Report {
     let common = newest_common_level(upgrade);
     let target = target_level(upgrade);
-    let waiting: Vec<String> = upgrade
-        .nodes
-        .iter()
-        .filter(|node| node_upgrade_state(node, target) != text!("upgrade-ready"))
-        .map(|node| node.name.clone())
-        .collect();
+    let is_ready = |node: &NodeProgram| node.answers && node.level_max >= target;
+    let waiting = Vec::from_iter(upgrade.nodes.iter().filter(|node| !is_ready(node)).map(|node| node.name.clone()));
     let can_end = common.filter(|common| *common > upgrade.level);
     let next = if !waiting.is_empty() {
         text!("upgrade-goes-on", waiting)
@@ -133,7 +124,7 @@ fn report(
             version: Option<&String> = node.answers.then_some(&node.version),
             level_min: Option<u32> = node.answers.then_some(node.level_min),
             level_max: Option<u32> = node.answers.then_some(node.level_max),
-            ready: bool = node_upgrade_state(node, target) == text!("upgrade-ready"),
+            ready: bool = is_ready(node),
         }
     };
     let head = object! {
@@ -145,18 +136,16 @@ fn report(
         can_finalize_to: Option<u32> = can_end,
         waits_for: &[String] = &waiting,
     };
-    let or_dash = |node: &NodeProgram, text: String| if node.answers { text } else { "–".to_owned() };
     let table = Table::of(&upgrade.nodes)
         .number(Phrase("id"), |node| node.node_id.to_string())
         .left(Phrase("node"), |node| &node.name)
         .left(Phrase("role"), |node| {
             lang.localize(if node.voter { Phrase("role-voter") } else { Phrase("role-learner") })
         })
-        .left(Phrase("version"), |node| or_dash(node, node.version.clone()))
-        .left(Phrase("levels"), |node| or_dash(node, format!("{}–{}", node.level_min, node.level_max)))
+        .left(Phrase("version"), |node| or_dash(node.answers.then_some(&node.version)))
+        .left(Phrase("levels"), |node| or_dash(node.answers.then(|| format!("{}–{}", node.level_min, node.level_max))))
         .left(Phrase("state"), |node| {
-            let state = node_upgrade_state(node, target);
-            Cell { tone: if state == text!("upgrade-ready") { Tone::Plain } else { Tone::Bad }, text: lang.say(state) }
+            Cell::new(lang.say(node_upgrade_state(node, target)), if is_ready(node) { Tone::Plain } else { Tone::Bad })
         })
         .with_footer(footer);
     Report::many("upgrade", "nodes", upgrade.nodes.iter().map(value), table).with_head(head)
@@ -169,12 +158,11 @@ async fn finalize_upgrade(args: FinalizeArgs, session: &Session) -> Result<Exit>
     let to = args.to.unwrap_or_else(|| {
         newest_common_level(&seen).filter(|common| *common > seen.level).unwrap_or(target_level(&seen))
     });
-    let note = |say| session.out.print_note(&say);
     let request =
         FinalizeUpgradeRequest { seen_level: seen.level, to_level: to, reason: args.reason.clone(), dry_run: false };
     if to > seen.level {
-        note(text!("upgrade-plan", from = seen.level, to));
-        note(text!("upgrade-no-way-back", to));
+        session.note(text!("upgrade-plan", from = seen.level, to));
+        session.note(text!("upgrade-no-way-back", to));
         crate::monitoring::todo::warn_who_will_need_code(session).await;
         let trial = FinalizeUpgradeRequest { dry_run: true, ..request.clone() };
         node.finalize_upgrade(trial).await.map_err(Failure::from_admin_error)?;
@@ -188,13 +176,8 @@ async fn finalize_upgrade(args: FinalizeArgs, session: &Session) -> Result<Exit>
         let done = node.finalize_upgrade(request).await.map_err(Failure::from_admin_error)?;
         (done.level, done.changed)
     };
-    session.print_result(&finalize_report(
-        session.out.lang,
-        seen.level,
-        level,
-        (to > seen.level).then_some(to),
-        changed,
-    ))
+    let requested_level = (to > seen.level).then_some(to);
+    session.print_result(&finalize_report(session.out.lang, seen.level, level, requested_level, changed))
 }
 
 fn finalize_report(lang: Lang, old_level: u32, level: u32, requested_level: Option<u32>, changed: bool) -> Report {

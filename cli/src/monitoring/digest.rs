@@ -8,6 +8,7 @@ use crate::monitoring::status;
 use crate::output::{Cell, Report, Table, Tone};
 use crate::session::{Session, ids};
 use clap::Args;
+use itertools::Itertools;
 use plantao_json::object;
 use plantao_proto::admin::v1::GetDigestResponse;
 use plantao_text::{Phrase, Text, text};
@@ -53,16 +54,11 @@ impl DigestComparison {
     }
 
     fn verdict(&self) -> DigestVerdict {
-        let same = |a: &GetDigestResponse, b: &GetDigestResponse| {
-            a.content == b.content && a.chain == b.chain && a.rows == b.rows
+        let differs = |nodes: &BTreeMap<u64, GetDigestResponse>| {
+            !nodes.values().map(|one| (&one.content, &one.chain, one.rows)).all_equal()
         };
-        for (index, nodes) in &self.digests {
-            let mut answers = nodes.values();
-            if let Some(first) = answers.next()
-                && !answers.all(|answer| same(first, answer))
-            {
-                return DigestVerdict::Differ(*index);
-            }
+        if let Some((index, _)) = self.digests.iter().find(|(_, nodes)| differs(nodes)) {
+            return DigestVerdict::Differ(*index);
         }
         let answering = self.last.values().filter(|answer| answer.is_ok()).count();
         self.digests.iter().rev().find(|(_, nodes)| answering >= 2 && nodes.len() >= answering).map_or(
@@ -109,9 +105,8 @@ impl DigestComparison {
             silent_endpoints: &[&String] = &silent,
         };
         let table = Table::of(&shown_digests)
-            .left(Phrase("node"), |one| Cell {
-                text: self.names.get(&one.node_id).cloned().unwrap_or_else(|| one.node_id.to_string()),
-                tone,
+            .left(Phrase("node"), |one| {
+                Cell::new(self.names.get(&one.node_id).cloned().unwrap_or_else(|| one.node_id.to_string()), tone)
             })
             .number(Phrase("index"), |one| one.applied_index.to_string())
             .number(Phrase("rows"), |one| one.rows.to_string())
@@ -152,16 +147,12 @@ pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit> {
         return Err(Failure::Connect { why });
     }
     session.out.print_report(&comparison.report(&verdict))?;
-    let mut missing = false;
-    for say in comparison.silent_endpoints() {
-        missing = true;
-        session.out.print_note(&say);
-    }
+    comparison.silent_endpoints().for_each(|text| session.note(text));
     match verdict {
         DigestVerdict::Differ(index) => Err(Failure::DigestsDiffer { index }),
         DigestVerdict::Equal { index, nodes } => {
             session.note(text!("cli-digests-equal", nodes, index));
-            Ok(if missing { Exit::Partial } else { Exit::Done })
+            Ok(if answering < comparison.last.len() { Exit::Partial } else { Exit::Done })
         }
         DigestVerdict::Undecided => {
             session.note(text!("cli-digests-not-compared", nodes = answering));

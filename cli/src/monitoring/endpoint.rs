@@ -6,11 +6,11 @@ use crate::failure::{Failure, Result};
 use crate::monitoring::health;
 use crate::output::{Report, Table};
 use crate::session::Session;
+use crate::session::calls::without_read_retries;
 use clap::{Args, ValueEnum};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
-use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
 use plantao_json::object;
 use plantao_proto::admin::v1::{GetHealthResponse, NodeRole};
@@ -47,11 +47,10 @@ enum EndpointPlane {
 pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit> {
     let cluster = session.admin_cluster()?;
     let probes = health::probe_all(&cluster).await;
-    let answers: Vec<_> = probes.iter().filter_map(|probe| Some((probe.address(), probe.answer()?))).collect();
+    let answers: Vec<_> = probes.iter().filter_map(|probe| Some((&probe.address, probe.answer()?))).collect();
     if answers.is_empty() {
-        return Err(Failure::Connect {
-            why: probes.first().map(|probe| probe.error_text(session.out.lang)).unwrap_or_default(),
-        });
+        let why = probes.first().map(|probe| probe.error_text(session.out.lang)).unwrap_or_default();
+        return Err(Failure::Connect { why });
     }
     let nodes: Vec<&GetHealthResponse> = answers.iter().map(|(_, answer)| *answer).collect();
     let wanted = rank_nodes_for_role(&nodes, args.role);
@@ -97,7 +96,7 @@ fn rank_nodes_for_role(nodes: &[&GetHealthResponse], role: EndpointRole) -> Vec<
 async fn find_public_address(cluster: &Cluster, wanted: &[u64]) -> Result<String> {
     let mut addresses = Vec::new();
     let mut last = None;
-    let once = cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
+    let once = without_read_retries(cluster);
     let nodes =
         cluster.addresses().into_iter().filter_map(|address| Some((address, once.with_only_endpoint(address)?)));
     let request = || ListUnitsRequest { read: Some(LOCAL), page: Some(Page { size: 1, ..Page::default() }) };

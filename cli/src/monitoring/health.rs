@@ -2,7 +2,8 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
-use crate::output::{Cell, Report, Table, Tone};
+use crate::output::json::text_or_null;
+use crate::output::{Cell, Report, Table, Tone, or_dash};
 use crate::session::Session;
 use plantao_client::Cluster;
 use plantao_json::object;
@@ -11,11 +12,10 @@ use plantao_net::time::millis;
 use plantao_proto::admin::v1::GetHealthResponse;
 use plantao_text::Phrase;
 use std::time::{Duration, Instant};
-use tokio::task::JoinSet;
 
 /// The health check of one endpoint.
 pub(crate) struct HealthProbe {
-    address: String,
+    pub(super) address: String,
     latency: Duration,
     answer: Result<GetHealthResponse, String>,
 }
@@ -33,28 +33,18 @@ pub(crate) async fn run(session: &Session) -> Result<Exit> {
 
 /// Asks all admin endpoints concurrently.
 pub(crate) async fn probe_all(cluster: &Cluster) -> Vec<HealthProbe> {
-    let mut requests = JoinSet::new();
-    for (position, node) in cluster.admin_nodes().iter().cloned().enumerate() {
-        requests.spawn(async move {
-            let began = Instant::now();
-            let answer = node.get_health().await.map_err(|error| error_chain(&error));
-            (position, HealthProbe { address: node.address().to_owned(), latency: began.elapsed(), answer })
-        });
-    }
-    let mut results = requests.join_all().await;
-    results.sort_by_key(|(position, _)| *position);
-    results.into_iter().map(|(_, probe)| probe).collect()
+    let probes = cluster.admin_nodes().iter().map(|node| async move {
+        let began = Instant::now();
+        let answer = node.get_health().await.map_err(|error| error_chain(&error));
+        HealthProbe { address: node.address().to_owned(), latency: began.elapsed(), answer }
+    });
+    futures_util::future::join_all(probes).await
 }
 
 impl HealthProbe {
     /// Returns the node's response, or `None` if it did not answer.
     pub(crate) fn answer(&self) -> Option<&GetHealthResponse> {
         self.answer.as_ref().ok()
-    }
-
-    /// `host:port`.
-    pub(crate) fn address(&self) -> &str {
-        &self.address
     }
 
     fn is_healthy(&self) -> bool {
@@ -100,22 +90,17 @@ fn health_report(probes: &[HealthProbe], lang: Lang) -> Report {
         }
     });
     let table = Table::of(probes)
-        .left(Phrase("address"), |probe| {
-            let (mark, tone) = match probe.answer {
-                _ if probe.is_healthy() => ('●', Tone::Good),
-                Ok(_) => ('▲', Tone::Warn),
-                Err(_) => ('■', Tone::Bad),
-            };
-            Cell { text: format!("{mark} {}", probe.address), tone }
+        .left(Phrase("address"), |probe| match probe.answer {
+            _ if probe.is_healthy() => Cell::marked(&probe.address, Tone::Good),
+            Ok(_) => Cell::marked(&probe.address, Tone::Warn),
+            Err(_) => Cell::marked(&probe.address, Tone::Bad),
         })
         .left(Phrase("node"), |probe| probe.answer().map_or("–", |answer| answer.node_name.as_str()))
         .left(Phrase("health-healthy"), |probe| Cell::yes_or_no(lang, probe.is_healthy()))
         .number(Phrase("health-took"), |probe| {
             format!("{} ms", format_decimal(lang, probe.latency.as_secs_f64() * 1_000.0, 1))
         })
-        .left(Phrase("errors"), |probe| {
-            Some(probe.error_text(lang)).filter(|text| !text.is_empty()).unwrap_or("–".into())
-        });
+        .left(Phrase("errors"), |probe| or_dash(text_or_null(&probe.error_text(lang))));
     Report::many("health", "endpoints", items, table)
 }
 

@@ -2,17 +2,15 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::output::{Cell, Column, Report, Table, Tone, or_dash};
 use crate::session::Session;
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use clap::Args;
 use plantao_client::Cluster;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
-use plantao_proto::admin::v1::Stoppage;
 use plantao_proto::admin::v1::{
-    GetHistoryRequest, GetHistoryResponse, LeadCause, LeadKind, LeadershipChange, QuorumRecovery,
+    GetHistoryRequest, GetHistoryResponse, LeadCause, LeadKind, LeadershipChange, QuorumRecovery, Stoppage,
 };
 use plantao_text::{Phrase, text};
 use serde::Serialize;
@@ -170,25 +168,18 @@ const fn leader_change_cause_word(cause: LeadCause) -> Option<Phrase> {
     })
 }
 
-fn dash() -> String {
-    "–".to_owned()
-}
-
 fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
-    let seconds = |ms: Option<u64>| ms.map_or_else(dash, |ms| format_seconds(ms, lang));
-    let word = |word: Option<Phrase>| word.map_or_else(dash, |word| lang.localize(word).to_owned());
+    let seconds = |ms: Option<u64>| or_dash(ms.map(|ms| format_seconds(ms, lang)));
+    let word = |word: Option<Phrase>| or_dash(word.map(|word| lang.localize(word)));
     let cause = word(leader_change_cause_word(change.cause()));
     let cause = if change.reason.is_empty() { cause } else { format!("{cause}: {}", change.reason) };
     let tone = if change.kind() == LeadKind::Planned { Tone::Plain } else { Tone::Warn };
-    let path = format!(
-        "{} → {}",
-        node_label(change.from_node_id, &change.from_name),
-        node_label(change.to_node_id, &change.to_name)
-    );
+    let from = node_label(change.from_node_id, &change.from_name);
+    let path = format!("{from} → {}", node_label(change.to_node_id, &change.to_name));
     vec![
         change.term.to_string().into(),
         zone.format_second(change.at_ms, lang).into(),
-        Cell { text: word(leader_change_kind_word(change.kind())), tone },
+        Cell::new(word(leader_change_kind_word(change.kind())), tone),
         path.into(),
         cause.into(),
         seconds(change.detected_ms).into(),
@@ -202,18 +193,17 @@ fn outage_duration_ms(stoppage: &Stoppage) -> u64 {
 }
 
 fn outage_row(stoppage: &Stoppage, lang: Lang, zone: &Zone) -> Vec<Cell> {
-    let place = if stoppage.node_id == 0 {
-        say!(lang, "cli-whole-network")
-    } else {
-        say!(lang, "cli-only-node", node = stoppage.node_name)
+    let place = match stoppage.node_id {
+        0 => say!(lang, "cli-whole-network"),
+        _ => say!(lang, "cli-only-node", node = stoppage.node_name),
     };
     vec![
-        dash().into(),
+        "–".into(),
         zone.format_second(stoppage.end_ms, lang).into(),
-        Cell { text: say!(lang, "cli-outage"), tone: Tone::Warn },
+        Cell::new(say!(lang, "cli-outage"), Tone::Warn),
         place.into(),
         say!(lang, "cli-no-majority").into(),
-        dash().into(),
+        "–".into(),
         format_seconds(outage_duration_ms(stoppage), lang).into(),
         ENTRIES_LOST_BY_ELECTION.to_string().into(),
     ]
@@ -265,9 +255,9 @@ fn recovery_row(recovery: &QuorumRecovery, lang: Lang, zone: &Zone) -> Vec<Cell>
         Cell::phrase(lang, Phrase("recovery"), Tone::Bad),
         format!("– → {}", surviving_nodes(recovery).join(", ")).into(),
         lang.localize(Phrase("lead-majority-lost")).into(),
-        dash().into(),
-        dash().into(),
-        Cell { text: lang.say(&loss), tone: Tone::Bad },
+        "–".into(),
+        "–".into(),
+        Cell::new(lang.say(&loss), Tone::Bad),
     ]
 }
 

@@ -3,10 +3,9 @@
 use super::servers::PolledServers;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::{Items, Report, Table, escape};
+use crate::output::{Report, Table, escape};
 use crate::session::Session;
 use clap::Args;
-use plantao_json::Object;
 use plantao_messages::say;
 use serde_json::{Map, Value};
 
@@ -30,8 +29,8 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit> {
         return Err(Failure::NotFoundOnNode { why: say!(lang, "process-no-page", node = server.member.name) });
     }
     if session.out.format.is_json() {
-        let items = Items::Many("logs", processes.iter().map(|process| server.to_json(process)).collect());
-        return session.print_list(&Report { kind: "logs", head: Object::default(), items, table: Table::default() });
+        let items = processes.iter().map(|process| server.to_json(process));
+        return session.print_list(&Report::many("logs", "logs", items, Table::default()));
     }
     for process in &processes {
         let label = server.process_label(process, lang);
@@ -40,10 +39,8 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit> {
         } else {
             say!(lang, "process-last-report", page = label)
         });
-        session.out.write_raw(
-            String::from_iter(process.log.iter().map(|line| escape::sanitize(&format_log_line(line)) + "\n"))
-                .as_bytes(),
-        )?;
+        let lines = process.log.iter().map(|line| escape::sanitize(&format_log_line(line)) + "\n");
+        session.out.write_raw(String::from_iter(lines).as_bytes())?;
     }
     Ok(Exit::Done)
 }

@@ -147,12 +147,11 @@ fn failure_naming_node(node: &str, mut error: plantao_client::Error) -> Failure 
 /// Returns the node with this name, or else the leader.
 async fn choose_node(cluster: &Cluster, node: Option<String>) -> Result<(AdminNode, String)> {
     let probes = status::poll_status(cluster).await;
-    let answers =
-        cluster.admin_nodes().iter().zip(probes).filter_map(|(admin, probes)| Some((admin, probes.answer.ok()?)));
+    let answers = status::answering_nodes(cluster, &probes);
     let named = answers.filter(|(_, status)| node.as_ref().is_none_or(|name| *name == status.node_name));
     let chosen = named.max_by_key(|(_, status)| status.role() == NodeRole::Leader);
     let (admin, status) = chosen.ok_or_else(|| Failure::Connect { why: node.unwrap_or_default() })?;
-    Ok((admin.clone(), status.node_name))
+    Ok((admin.clone(), status.node_name.clone()))
 }
 
 fn build_request(args: SetArgs, session: &Session) -> Result<SetMailRequest> {
@@ -210,10 +209,8 @@ fn mail_settings_report(lang: Lang, GetMailResponse { mail, waiting, monitor }: 
     if server.is_empty() {
         footer.push(say!(lang, "cli-mail-off"));
     } else {
-        fields.extend([
-            (Phrase("address"), server.into()),
-            (Phrase("email"), format!("{from} → {}", to.join(", ")).into()),
-        ]);
+        fields.push((Phrase("address"), server.into()));
+        fields.push((Phrase("email"), format!("{from} → {}", to.join(", ")).into()));
     }
     Report::one("mail", "mail", item, Table::from_fields(lang, fields).with_footer(footer))
 }

@@ -25,10 +25,8 @@ impl PolledServers {
     pub(crate) async fn fetch(cluster: &Cluster, session: &Session) -> Result<Self> {
         let probes = status::poll_status(cluster).await;
         let status = ClusterStatus::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
-        let answers =
-            cluster.admin_nodes().iter().zip(&probes).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
         let server = |member: &Member| {
-            let answer = answers.clone().find(|(_, own)| own.node_id == member.node_id);
+            let answer = status::answering_nodes(cluster, &probes).find(|(_, own)| own.node_id == member.node_id);
             Server { member: member.clone(), answer: answer.map(|(node, own)| (node.clone(), own.clone())) }
         };
         Ok(Self { all: status.members().map(server).collect(), status })
@@ -36,10 +34,8 @@ impl PolledServers {
 
     /// Finds a server by its node's name or id.
     pub(crate) fn find(&self, text: &str) -> Result<&Server> {
-        let server = self
-            .status
-            .find_member(text)
-            .and_then(|member| self.all.iter().find(|one| one.member.node_id == member.node_id));
+        let id = self.status.member(text)?.node_id;
+        let server = self.all.iter().find(|one| one.member.node_id == id);
         server.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })
     }
 }
@@ -78,9 +74,8 @@ impl Server {
 
 /// These requests have no field that can be invalid, so `Invalid` means that the node has not started the service yet.
 pub(crate) fn process_request_failure(error: Error, node: &str, lang: Lang) -> Failure {
-    if matches!(error, Error::Invalid(_)) {
-        Failure::Other { why: say!(lang, "process-still-starting", node) }
-    } else {
-        error.into()
+    match error {
+        Error::Invalid(_) => Failure::Other { why: say!(lang, "process-still-starting", node) },
+        error => error.into(),
     }
 }

@@ -7,7 +7,7 @@ use super::todo::{self, TodoClient};
 use crate::exit::Exit;
 use crate::failure::Result;
 use crate::output::files::PrivateOutputFile;
-use crate::output::{Items, Report, SCHEMA_VERSION, Table, json as documents};
+use crate::output::{Report, SCHEMA_VERSION, Table, json as documents};
 use crate::session::Session;
 use crate::time;
 use clap::Args;
@@ -33,9 +33,8 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit> {
     let now_ms = time::now_ms();
     let lang = session.out.lang;
     let time = time::rfc3339(now_ms).unwrap_or_default();
-    let file = PrivateOutputFile::create(
-        &args.to.unwrap_or_else(|| format!("plantao-support-{:.15}.json", time.replace(['-', ':'], "")).into()),
-    )?;
+    let default_name = || format!("plantao-support-{:.15}.json", time.replace(['-', ':'], "")).into();
+    let file = PrivateOutputFile::create(&args.to.unwrap_or_else(default_name))?;
     let servers = PolledServers::fetch(&cluster, session).await?;
     let mut status = servers.status.report(&StatusFormatter { lang: Lang::En, zone: &session.zone, label: "", now_ms });
     status.head.remove("lead");
@@ -65,9 +64,9 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit> {
 
     let mut footer = vec![say!(lang, "process-support-written")];
     footer.extend((!missing.is_empty()).then(|| say!(lang, "process-support-lacks", parts = missing.join(", "))));
-    let items = Items::One("support", object! { file: &str = &path, missing: &[String] = &missing });
+    let item = object! { file: &str = &path, missing: &[String] = &missing };
     let table = Table::from_fields(lang, vec![(Phrase("file"), path.into())]).with_footer(footer);
-    session.out.print_report(&Report { kind: "support", head: Object::default(), items, table })?;
+    session.out.print_report(&Report::one("support", "support", item, table))?;
     Ok(if missing.is_empty() { Exit::Done } else { Exit::Partial })
 }
 
@@ -94,13 +93,8 @@ async fn collect_logs_checks_and_events(server: &Server) -> [(&'static str, Resu
 }
 
 async fn collect_checks(node: &AdminNode) -> Result<Vec<Object>> {
-    Ok(node
-        .diagnose()
-        .await?
-        .checks
-        .iter()
-        .map(|check| object! { id: &str = &check.id, case: &str = &check.case, seen: &str = &check.seen })
-        .collect())
+    let checks = node.diagnose().await?.checks.into_iter();
+    Ok(checks.map(|it| object! { id: &str = &it.id, case: &str = &it.case, seen: &str = &it.seen }).collect())
 }
 
 async fn collect_events(node: &AdminNode) -> Result<Vec<Object>> {

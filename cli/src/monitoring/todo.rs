@@ -88,16 +88,9 @@ impl TodoClient {
     pub(crate) async fn find(session: &Session) -> Result<Self> {
         let cluster = session.admin_cluster()?;
         let probes = status::poll_status(&cluster).await;
-        let answers =
-            cluster.admin_nodes().iter().zip(&probes).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
-        let best = answers.max_by_key(|(_, it)| {
-            (
-                status::unserved_format_level_warning(it).is_none(),
-                it.format_level_max,
-                it.leader_id != 0,
-                it.term,
-                it.role() == NodeRole::Leader,
-            )
+        let best = status::answering_nodes(&cluster, &probes).max_by_key(|(_, it)| {
+            let serves = status::unserved_format_level_warning(it).is_none();
+            (serves, it.format_level_max, it.leader_id != 0, it.term, it.role() == NodeRole::Leader)
         });
         let (node, own) = best.ok_or_else(|| status::no_answer_failure(&probes, session))?;
         Ok(Self { node: node.clone(), name: own.node_name.clone() })
@@ -116,10 +109,9 @@ pub(crate) async fn fetch_summary_line(session: &Session) -> Option<String> {
     let open = Vec::from_iter(items.iter().filter(|item| is_open(item)));
     let lang = session.out.lang;
     let urgent = open.iter().filter(|item| item.urgency() <= Urgency::Today).count();
-    Some(if open.is_empty() {
-        say!(lang, "todo-nothing")
-    } else {
-        say!(lang, "todo-summary", count = open.len(), urgent)
+    Some(match open.len() {
+        0 => say!(lang, "todo-nothing"),
+        count => say!(lang, "todo-summary", count, urgent),
     })
 }
 

@@ -18,6 +18,10 @@ pub(crate) fn write_signed_report(directory: &Path, name: &str, contents: [&[u8]
     Ok(paths.map(|path| path.display().to_string()))
 }
 
+pub(crate) fn read_failure(path: &Path) -> impl FnOnce(io::Error) -> Failure {
+    move |source| Failure::ReadFile { path: path.to_owned(), source }
+}
+
 pub(crate) fn write_failure(path: &Path) -> impl FnOnce(io::Error) -> Failure {
     move |source| Failure::WriteFile { path: path.to_owned(), source }
 }

@@ -19,7 +19,7 @@ use plantao_messages::Lang;
 use plantao_proto::public::v1::AsOf;
 use plantao_text::{Phrase, Text};
 use std::io::{self, IsTerminal, Write};
-pub(crate) use table::{Cell, Column, Table, Tone};
+pub(crate) use table::{Cell, Column, Table, Tone, or_dash};
 
 /// `schema_version` of every JSON document. It increases when a key is removed or changes meaning, not when a key is added.
 pub(crate) const SCHEMA_VERSION: u32 = 1;
@@ -245,6 +245,19 @@ pub(crate) fn format_failure(failure: &Failure, lang: Lang, subject: &RefusalSub
 /// As [`format_failure`], for a failure that another message quotes.
 pub(crate) fn quote_failure(failure: &Failure, lang: Lang) -> String {
     format_failure(failure, lang, &RefusalSubject::default()).trim_end().to_owned()
+}
+
+/// Groups items by key, in the order of each group's first item. No group is empty.
+pub(crate) fn group_by_key<T, K: PartialEq>(items: impl IntoIterator<Item = T>, key: impl Fn(&T) -> K) -> Vec<Vec<T>> {
+    let mut groups: Vec<(K, Vec<T>)> = Vec::new();
+    for item in items {
+        let key = key(&item);
+        match groups.iter_mut().find(|(known, _)| *known == key) {
+            Some((_, group)) => group.push(item),
+            None => groups.push((key, vec![item])),
+        }
+    }
+    groups.into_iter().map(|(_, group)| group).collect()
 }
 
 /// Returns the context's label for a title, unless it only repeats the cluster's name.

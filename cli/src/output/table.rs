@@ -37,6 +37,25 @@ pub(crate) struct Cell {
 }
 
 impl Cell {
+    pub(crate) fn new(text: impl Into<String>, tone: Tone) -> Self {
+        Self { text: text.into(), tone }
+    }
+
+    /// Says whether a write has changed anything.
+    pub(crate) fn outcome(lang: Lang, changed: bool) -> Self {
+        lang.localize(if changed { Phrase("confirmed") } else { Phrase("already-so") }).into()
+    }
+
+    /// A name, after the mark that shows its tone without colour.
+    pub(crate) fn marked(name: &str, tone: Tone) -> Self {
+        let mark = match tone {
+            Tone::Good | Tone::Plain => '●',
+            Tone::Warn | Tone::Provisional => '▲',
+            Tone::Bad => '■',
+        };
+        Self::new(format!("{mark} {name}"), tone)
+    }
+
     /// The version of an object, marked if it is provisional.
     pub(crate) fn version(version: u32) -> Self {
         Self { text: version.to_string(), tone: if is_provisional(version) { Tone::Provisional } else { Tone::Plain } }
@@ -62,6 +81,11 @@ impl Cell {
             _ => text,
         }
     }
+}
+
+/// Formats a value, or a dash in place of a missing value.
+pub(crate) fn or_dash(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "–".to_owned(), |value| value.to_string())
 }
 
 impl<T: Into<String>> From<T> for Cell {
@@ -227,6 +251,12 @@ impl<'a, T> TableBuilder<'a, T> {
     /// As [`Self::number`], only with `-o wide` and in TSV.
     pub(crate) fn wide_number<C: Into<Cell>>(self, head: Phrase, cell: impl Fn(&'a T) -> C) -> Self {
         self.column(Column::number(head).only_if_wide(), cell)
+    }
+
+    /// If `is_wide`, shows the column that was added last only with `-o wide` and in TSV.
+    pub(crate) fn wide_if(mut self, is_wide: bool) -> Self {
+        self.table.columns.last_mut().expect("a column was added").wide = is_wide;
+        self
     }
 
     pub(crate) fn with_footer(self, lines: impl IntoIterator<Item = String>) -> Table {

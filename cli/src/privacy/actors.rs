@@ -11,7 +11,7 @@ use plantao_text::Phrase;
 
 /// Lists all people and programs, including former ones.
 pub(super) async fn list_actors(cluster: &ClusterCalls) -> Result<Vec<KnownActor>> {
-    Ok(cluster.client().list_actors(ListActorsRequest { read: Some(cluster.read_options()) }).await?.actors)
+    Ok(cluster.client().list_actors(ListActorsRequest { read: cluster.read() }).await?.actors)
 }
 
 /// Finds an actor by id, login or `UNIT/ROLE/NAME`, or else by the bare name of a certificate.
@@ -45,16 +45,14 @@ pub(super) fn to_json(actor: &KnownActor) -> Object {
     }
 }
 
-pub(super) fn format_roles(lang: Lang, roles: &[String]) -> String {
+pub(crate) fn format_roles(lang: Lang, roles: &[String]) -> String {
     roles.iter().map(|role| say!(lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
 }
 
 /// Returns the footnotes that say which actors a list omits.
 pub(super) fn omission_footnotes(lang: Lang, is_partial: bool) -> impl Iterator<Item = String> {
-    is_partial
-        .then(|| say!(lang, "privacy-only-own-units"))
-        .into_iter()
-        .chain([say!(lang, "privacy-unused-certificates")])
+    let partial = is_partial.then(|| say!(lang, "privacy-only-own-units"));
+    partial.into_iter().chain([say!(lang, "privacy-unused-certificates")])
 }
 
 pub(super) fn actor_kind_word(actor: &KnownActor) -> Phrase {
@@ -67,22 +65,15 @@ pub(super) fn actor_table(lang: Lang, actors: &[KnownActor]) -> Table {
         .left(Phrase("privacy-login"), |actor| &actor.login)
         .left(Phrase("name"), |actor| if actor.program { "" } else { &actor.name })
         .left(Phrase("privacy-roles"), |actor| format_roles(lang, &actor.roles))
-        .left(Phrase("unit"), |actor| {
-            if actor.units.is_empty() {
-                lang.localize(Phrase("privacy-whole-network")).into()
-            } else {
-                actor.units.join(", ")
-            }
+        .left(Phrase("unit"), |actor| match actor.units.as_slice() {
+            [] => lang.localize(Phrase("privacy-whole-network")).into(),
+            units => units.join(", "),
         })
         .number(Phrase("privacy-idle-days"), |actor| actor.idle_days.map(|days| days.to_string()).unwrap_or_default())
-        .left(Phrase("state"), |actor| {
-            if actor.invited {
-                lang.localize(Phrase("privacy-invited")).into()
-            } else if actor.unreviewed {
-                Cell::phrase(lang, Phrase("privacy-unreviewed"), Tone::Warn)
-            } else {
-                "".into()
-            }
+        .left(Phrase("state"), |actor| match actor {
+            KnownActor { invited: true, .. } => lang.localize(Phrase("privacy-invited")).into(),
+            KnownActor { unreviewed: true, .. } => Cell::phrase(lang, Phrase("privacy-unreviewed"), Tone::Warn),
+            _ => "".into(),
         })
         .wide(Phrase("id"), |actor| ids::format_id(&actor.id))
         .into()

@@ -1,6 +1,7 @@
 //! `plantao privacy alert`: alerts on unusual use, which block nobody and wait for a review.
 
 use super::view::{PrivacyWriteResult, none_if_default};
+use crate::clinic::agenda::author_name;
 use crate::exit::Exit;
 use crate::failure::Result;
 use crate::input;
@@ -39,8 +40,7 @@ pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit
         AlertCommand::Review { number, explanation } => {
             let request = ReviewAlertRequest { header: None, number, explanation: input::flag_or_stdin(explanation)? };
             let changed = cluster.review_alert(&session.new_write_header()?, request).await?.changed;
-            let change = PrivacyWriteResult { action: "alert.review", number: Some(number), changed };
-            session.print_list(&change.report(session.out.lang, Vec::new()))
+            PrivacyWriteResult { action: "alert.review", number: Some(number), changed }.print(session, [])
         }
     }
 }
@@ -78,9 +78,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[A
     let table = Table::of(alerts)
         .number(Phrase("privacy-number"), |alert| alert.number.to_string())
         .left(Phrase("at"), |alert| reader.zone.format_minute_if_set(alert.at_ms, lang))
-        .left(Phrase("actor"), |alert| {
-            if alert.actor.is_empty() { ids::format_id(&alert.actor_id) } else { alert.actor.clone() }
-        })
+        .left(Phrase("actor"), |alert| author_name(&alert.actor, &alert.actor_id))
         .left(Phrase("what"), |alert| describe_alert(lang, alert).1)
         .left(Phrase("state"), |alert| match (alert.reviewed_ms, alert.incident) {
             (0, 0) => Cell::phrase(lang, Phrase("privacy-awaits-review"), Tone::Warn),

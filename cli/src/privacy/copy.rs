@@ -3,7 +3,7 @@
 use super::actors;
 use super::view::{PrivacyWriteResult, format_day};
 use crate::exit::Exit;
-use crate::failure::{Failure, Result, error_chain};
+use crate::failure::{Failure, Result};
 use crate::output::files::{PrivateOutputFile, write_failure};
 use crate::output::{Cell, Formatter, Report, StateLabels, Table, Tone};
 use crate::session::calls::ClusterCalls;
@@ -11,8 +11,7 @@ use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
 use crate::time::rfc3339_if_set;
 use clap::{Args, Subcommand};
-use plantao_fhir::patient_copy;
-use plantao_fhir::patient_copy::{CopyProgress, CopySummary, ExportError};
+use plantao_fhir::patient_copy::{self, CopyProgress, CopySummary, ExportError};
 use plantao_json::object;
 use plantao_messages::{Lang, format_size, say};
 use plantao_net::identity::ClientRole;
@@ -61,7 +60,6 @@ pub(super) struct RequestArgs {
 
 pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
-    let lang = session.out.lang;
     let (action, request) = match command {
         CopyCommand::List => {
             let (as_of, requests) = cluster.copy_requests().await?;
@@ -79,7 +77,7 @@ pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit>
     };
     let number = Some(request.number);
     let changed = cluster.end_copy_request(&session.new_write_header()?, request).await?.changed;
-    session.print_list(&PrivacyWriteResult { action, number, changed }.report(lang, Vec::new()))
+    PrivacyWriteResult { action, number, changed }.print(session, [])
 }
 
 async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
@@ -97,12 +95,7 @@ async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &
     let request = OpenCopyRequestRequest { header: None, id, patient_id, clinician_id, received_ms };
     let written = cluster.open_copy_request(&header, request).await?;
     let change = PrivacyWriteResult { action: "copy.request", number: Some(written.version), changed: written.changed };
-    session.print_list(
-        &change.report(
-            lang,
-            vec![say!(lang, "privacy-copy-requested", clinician = clinician.name, number = written.version)],
-        ),
-    )
+    change.print(session, [say!(lang, "privacy-copy-requested", clinician = clinician.name, number = written.version)])
 }
 
 async fn export_patient_copy(number: u32, to: &Path, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
@@ -121,7 +114,7 @@ async fn export_patient_copy(number: u32, to: &Path, cluster: &ClusterCalls, ses
     let summary = exported.map_err(|error| match error {
         ExportError::Call(error) => error.into(),
         ExportError::Write(source) => write_failure(to)(source),
-        error @ ExportError::File { .. } => Failure::Other { why: error_chain(&error) },
+        error @ ExportError::File { .. } => Failure::other(error),
     })?;
     if summary.gaps > 0 {
         session.hint(text!("privacy-copy-has-warnings"));

@@ -1,10 +1,9 @@
 //! `plantao privacy due`: lists the data protection duties that are due.
 
-use super::view::{cell_with_tone, format_day, none_if_default};
+use super::view::{format_day, none_if_default};
 use crate::exit::Exit;
 use crate::failure::Result;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::Session;
 use plantao_json::object;
 use plantao_messages::{Lang, say};
@@ -42,20 +41,17 @@ fn state_cell(lang: Lang, duty: &Duty) -> Cell {
     match duty.days_left {
         _ if !duty.due => lang.localize(Phrase("privacy-upcoming")).into(),
         _ if duty.due_day.is_empty() => Cell::phrase(lang, Phrase("privacy-due"), Tone::Warn),
-        0 => cell_with_tone(say!(lang, "privacy-due-today"), Tone::Bad),
-        days @ 1.. => cell_with_tone(say!(lang, "privacy-days-left", days), Tone::Warn),
-        days => cell_with_tone(say!(lang, "privacy-days-late", days = days.unsigned_abs()), Tone::Bad),
+        0 => Cell::new(say!(lang, "privacy-due-today"), Tone::Bad),
+        days @ 1.. => Cell::new(say!(lang, "privacy-days-left", days), Tone::Warn),
+        days => Cell::new(say!(lang, "privacy-days-late", days = days.unsigned_abs()), Tone::Bad),
     }
 }
 
 pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
-    let row = |duty: &Duty| {
-        let (_, mut sentence, command) = describe_duty(lang, duty);
-        if duty.practice && duty.kind() != DutyKind::Practice {
-            sentence = format!("{sentence} ({})", lang.localize(Phrase("privacy-practice")));
-        }
-        let command = if duty.due { format!("plantao privacy {command}") } else { String::new() };
-        vec![sentence.into(), format_day(lang, &duty.due_day).into(), state_cell(lang, duty), command.into()]
+    let sentence = |duty: &Duty| {
+        let (_, sentence, _) = describe_duty(lang, duty);
+        let is_marked = duty.practice && duty.kind() != DutyKind::Practice;
+        if is_marked { format!("{sentence} ({})", lang.localize(Phrase("privacy-practice"))) } else { sentence }
     };
     let value = |duty: &Duty| {
         object! {
@@ -71,9 +67,17 @@ pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
     let mut footer =
         Vec::from_iter(duties.duties.iter().all(|duty| !duty.due).then(|| say!(lang, "privacy-nothing-due")));
     footer.extend((!duties.sends_mail).then(|| say!(lang, "privacy-no-mail")));
-    let columns =
-        [Phrase("privacy-duty"), Phrase("privacy-deadline"), Phrase("state"), Phrase("fix")].map(Column::left).into();
-    let head = object! { sends_mail: bool = duties.sends_mail, ..report_as_of_fields(duties.as_of.as_ref()) };
-    let table = Table::new(columns, duties.duties.iter().map(row).collect()).with_footer(footer);
-    Report::many("desk_duties", "duties", duties.duties.iter().map(value), table).with_head(head)
+    let head = object! { sends_mail: bool = duties.sends_mail };
+    let table = Table::of(&duties.duties)
+        .left(Phrase("privacy-duty"), sentence)
+        .left(Phrase("privacy-deadline"), |duty| format_day(lang, &duty.due_day))
+        .left(Phrase("state"), |duty| state_cell(lang, duty))
+        .left(Phrase("fix"), |duty| {
+            let (.., command) = describe_duty(lang, duty);
+            if duty.due { format!("plantao privacy {command}") } else { String::new() }
+        })
+        .with_footer(footer);
+    Report::many("desk_duties", "duties", duties.duties.iter().map(value), table)
+        .with_head(head)
+        .as_of(duties.as_of.as_ref())
 }

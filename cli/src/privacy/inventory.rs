@@ -1,14 +1,15 @@
 //! `plantao privacy inventory`: the record of processing (LGPD art. 37). The cluster supplies the counts, and the officer the
 //! rest.
 
-use super::view::{PrivacyWriteResult, SignedFiles, cell_with_tone};
+use super::view::{PrivacyWriteResult, SignedFiles};
 use super::{actors, residency};
 use crate::exit::Exit;
 use crate::failure::Result;
 use crate::output::{Cell, Report, Table, Tone, ValueLabels};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
-use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+use crate::session::options::choice_parser;
+use clap::{ArgGroup, Args, Subcommand};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_privacy::theft::lock_state_texts;
@@ -49,7 +50,8 @@ struct SetArgs {
     #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-processors")]
     processors: Option<String>,
     #[arg(long, value_name = "CLASS", requires = "of_class", help = "help-privacy-inventory-set-class")]
-    class: Option<DataClassArg>,
+    #[arg(value_parser = choice_parser(CLASSES))]
+    class: Option<DataClass>,
     #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-purpose")]
     purpose: Option<String>,
     #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-legal-basis")]
@@ -58,40 +60,23 @@ struct SetArgs {
     owner: Option<String>,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum DataClassArg {
-    Patients,
-    Bookings,
-    Records,
-    Files,
-    Consents,
-    Staff,
-    #[value(name = "trail")]
-    AuditTrail,
-    Backups,
-}
-
-impl DataClassArg {
-    const fn to_wire(self) -> DataClass {
-        match self {
-            Self::Patients => DataClass::Patients,
-            Self::Bookings => DataClass::Bookings,
-            Self::Records => DataClass::Records,
-            Self::Files => DataClass::Files,
-            Self::Consents => DataClass::Consents,
-            Self::Staff => DataClass::Staff,
-            Self::AuditTrail => DataClass::Trail,
-            Self::Backups => DataClass::Backups,
-        }
-    }
-}
+const CLASSES: &[(&str, DataClass)] = &[
+    ("patients", DataClass::Patients),
+    ("bookings", DataClass::Bookings),
+    ("records", DataClass::Records),
+    ("files", DataClass::Files),
+    ("consents", DataClass::Consents),
+    ("staff", DataClass::Staff),
+    ("trail", DataClass::Trail),
+    ("backups", DataClass::Backups),
+];
 
 pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster_without_provisional()?;
     if let Some(InventoryCommand::Set(args)) = args.command {
         return update_inventory_statement(args, &cluster.with_fresh_reads(), session).await;
     }
-    let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: false };
+    let request = GetInventoryRequest { read: cluster.read(), only_statement: false };
     let inventory = cluster.with_timeout().client().get_inventory(request).await?;
     let name = format!("inventory-{}", session.zone.format_day(inventory.as_of.as_ref().map_or(0, |at| at.time_ms)));
     let files = SignedFiles::write(args.out.as_deref(), &name, inventory.report.as_ref())?;
@@ -99,22 +84,19 @@ pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit> 
 }
 
 async fn update_inventory_statement(args: SetArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
-    let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: true };
+    let request = GetInventoryRequest { read: cluster.read(), only_statement: true };
     let statement = args.apply_to(cluster.client().get_inventory(request).await?.statement.unwrap_or_default());
     let request = SetStatementRequest { header: None, statement: Some(statement) };
     let changed = cluster.set_statement(&session.new_write_header()?, request).await?.changed;
-    session.print_list(
-        &PrivacyWriteResult { action: "inventory.set", number: None, changed }.report(session.out.lang, Vec::new()),
-    )
+    PrivacyWriteResult { action: "inventory.set", number: None, changed }.print(session, [])
 }
 
 impl SetArgs {
     fn apply_to(self, mut statement: Statement) -> Statement {
         let Statement { controller, officer, processors, classes } = &mut statement;
         let mut fields = vec![(controller, self.controller), (officer, self.officer), (processors, self.processors)];
-        let wanted = self.class.map(DataClassArg::to_wire);
         if let Some(ClassStatement { purpose, legal_basis, owner, .. }) =
-            classes.iter_mut().find(|one| Some(one.class()) == wanted)
+            classes.iter_mut().find(|one| Some(one.class()) == self.class)
         {
             fields.extend([(purpose, self.purpose), (legal_basis, self.legal_basis), (owner, self.owner)]);
         }
@@ -177,14 +159,12 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
             row("  ", Phrase("privacy-retention"), retention.as_str().into()),
             row("  ", Phrase("privacy-roles"), actors::format_roles(lang, &facts.roles).into()),
         ]);
-        rows.extend(
-            (!facts.term_roles.is_empty())
-                .then(|| row("  ", Phrase("privacy-term-roles"), actors::format_roles(lang, &facts.term_roles).into())),
-        );
-        rows.extend(
-            (!facts.programs.is_empty())
-                .then(|| row("  ", Phrase("privacy-programs"), facts.programs.join(", ").into())),
-        );
+        if !facts.term_roles.is_empty() {
+            rows.push(row("  ", Phrase("privacy-term-roles"), actors::format_roles(lang, &facts.term_roles).into()));
+        }
+        if !facts.programs.is_empty() {
+            rows.push(row("  ", Phrase("privacy-programs"), facts.programs.join(", ").into()));
+        }
         classes.push(object! {
             class: &str = class_labels(facts).json_key,
             count: u64 = facts.count,
@@ -198,17 +178,14 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
         });
     }
     for actor in &inventory.actors {
-        rows.push(row(
-            "",
-            actors::actor_kind_word(actor),
-            format!("{} ({})", actor.name, actors::format_roles(lang, &actor.roles)).into(),
-        ));
+        let name = format!("{} ({})", actor.name, actors::format_roles(lang, &actor.roles));
+        rows.push(row("", actors::actor_kind_word(actor), name.into()));
     }
     rows.extend(inventory.places.iter().map(|place| residency::inventory_row(lang, place)));
     let mut servers = Vec::new();
     for server in &inventory.computers {
         let tone = if server.state() == LockState::Locked { Tone::Good } else { Tone::Warn };
-        rows.push(vec![server.name.as_str().into(), cell_with_tone(lock_state_texts(lang, server.state()).0, tone)]);
+        rows.push(vec![server.name.as_str().into(), Cell::new(lock_state_texts(lang, server.state()).0, tone)]);
         servers.push(object! { name: &str = &server.name, lock: &str = lock_word(server.state()) });
     }
     let lacks = (inventory.missing > 0).then(|| say!(lang, "privacy-statement-lacks", count = inventory.missing));

@@ -1,7 +1,7 @@
 //! `plantao privacy`: the data protection officer's commands, with one file for each subject. The node checks every permission.
 //! The related commands `erasure` and `retention` have their modules here too.
 
-mod actors;
+pub(crate) mod actors;
 mod alert;
 mod copy;
 mod due;
@@ -73,5 +73,5 @@ pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit> {
 }
 
 async fn fetch_duties(cluster: &ClusterCalls) -> Result<GetDeskResponse, Error> {
-    cluster.client().get_desk(GetDeskRequest { read: Some(cluster.read_options()) }).await
+    cluster.client().get_desk(GetDeskRequest { read: cluster.read() }).await
 }

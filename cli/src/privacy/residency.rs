@@ -1,14 +1,14 @@
 //! `plantao privacy residency`: the declared country of each node and copy, and the legal bases of foreign countries.
 
-use super::view::{PrivacyWriteResult, cell_with_tone, none_if_default};
+use super::view::{PrivacyWriteResult, none_if_default};
 use crate::exit::Exit;
-use crate::failure::{Failure, Result};
-use crate::output::json::report_as_of_fields;
+use crate::failure::Result;
 use crate::output::{Cell, Report, Table, Tone};
 use crate::privacy::erasure::view::place_kind_labels;
 use crate::session::{Session, country, ids};
 use crate::time::rfc3339_if_set;
 use clap::{Args, Subcommand};
+use itertools::Itertools;
 use plantao_client::country::{Country, LegalBasis};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
@@ -76,7 +76,7 @@ pub(super) async fn run(args: ResidencyArgs, session: &Session) -> Result<Exit> 
             ("residency.basis", country::set_legal_basis(&country, text.as_ref(), &cluster, session).await?)
         }
     };
-    session.print_list(&PrivacyWriteResult { action, number: None, changed: written.changed }.report(lang, Vec::new()))
+    PrivacyWriteResult { action, number: None, changed: written.changed }.print(session, [])
 }
 
 fn is_node(place: &Residence) -> bool {
@@ -99,15 +99,7 @@ fn find_node_or_copy(what: Phrase, text: &str, places: &[Residence]) -> Result<P
     let has_name = |place: &Residence| place.name.trim_end_matches('/') == text.trim_end_matches('/');
     let of_kind = places.iter().filter(|place| is_node(place) == (what == Phrase("node")));
     let matches: Vec<&Residence> = of_kind.filter(|place| has_id(place) || has_name(place)).collect();
-    match matches[..] {
-        [] => Err(Failure::NotFound { what, text: text.to_owned() }),
-        [place] => Ok(to_wire(place)),
-        _ => Err(Failure::AmbiguousId {
-            what,
-            text: text.to_owned(),
-            matches: matches.into_iter().map(format_place_id).collect(),
-        }),
-    }
+    ids::only_match(what, text, &matches, format_place_id).map(to_wire)
 }
 
 fn lacks_legal_basis(place: &Residence) -> bool {
@@ -136,14 +128,9 @@ pub(super) fn to_json(place: &Residence) -> Object {
 /// Returns the row of a node or a copy in the inventory.
 pub(super) fn inventory_row(lang: Lang, place: &Residence) -> Vec<Cell> {
     let state = state_cell(lang, place);
-    let parts: Vec<&str> = [&place.country, &state.text, &place.basis]
-        .into_iter()
-        .filter_map(|part| none_if_default(part.as_str()))
-        .collect();
-    vec![
-        lang.localize(place_kind_labels(place.kind()).phrase).into(),
-        cell_with_tone(format!("{}: {}", place.name, parts.join(", ")), state.tone),
-    ]
+    let parts = [&place.country, &state.text, &place.basis].into_iter().filter(|part| !part.is_empty()).join(", ");
+    let kind = lang.localize(place_kind_labels(place.kind()).phrase);
+    vec![kind.into(), Cell::new(format!("{}: {parts}", place.name), state.tone)]
 }
 
 pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> Report {
@@ -162,7 +149,7 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
     let footer = bases.iter().map(|one| say!(lang, "privacy-basis-of", country = one.country, basis = one.basis));
     let footer = footer.chain(places.iter().filter_map(advice));
     let bases = bases.iter().map(|one| object! { country: &str = &one.country, basis: &str = &one.basis });
-    let head = object! { bases: Vec<Object> = bases.collect(), ..report_as_of_fields(as_of.as_ref()) };
+    let head = object! { bases: Vec<Object> = bases.collect() };
     let table = Table::of(places)
         .left(Phrase("kind"), |place| lang.localize(place_kind_labels(place.kind()).phrase))
         .left(Phrase("name"), |place| &place.name)
@@ -170,5 +157,5 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
         .left(Phrase("state"), |place| state_cell(lang, place))
         .wide(Phrase("id"), format_place_id)
         .with_footer(footer);
-    Report::many("residency", "places", places.iter().map(to_json), table).with_head(head)
+    Report::many("residency", "places", places.iter().map(to_json), table).with_head(head).as_of(as_of.as_ref())
 }

@@ -5,7 +5,6 @@ use super::view::{PrivacyWriteResult, SignedFiles};
 use crate::exit::Exit;
 use crate::failure::Result;
 use crate::input;
-use crate::output::json::report_as_of_fields;
 use crate::output::{Formatter, Report};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
@@ -63,10 +62,7 @@ pub(super) async fn run(args: ReviewArgs, session: &Session) -> Result<Exit> {
 }
 
 async fn fetch_access_review(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResponse> {
-    Ok(cluster
-        .client()
-        .get_access_review(GetAccessReviewRequest { read: Some(cluster.read_options()), number })
-        .await?)
+    Ok(cluster.client().get_access_review(GetAccessReviewRequest { read: cluster.read(), number }).await?)
 }
 
 async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
@@ -76,9 +72,8 @@ async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Se
         // Shows the current list first, so that a person signs what they have just seen.
         let today = fetch_access_review(0, cluster).await?.actors;
         if session.may_prompt() {
-            session
-                .out
-                .print_stderr(actors::actor_table(lang, &today).render_narrow(lang, session.out.style).trim_end());
+            let table = actors::actor_table(lang, &today);
+            session.out.print_stderr(table.render_narrow(lang, session.out.style).trim_end());
         }
         let programs = today.iter().filter(|actor| actor.program).count();
         session.confirm(args.yes, &text!("privacy-ask-sign", people = today.len() - programs, programs))?;
@@ -87,7 +82,7 @@ async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Se
     let request = SignAccessReviewRequest { header: None, id: header.request_id.to_wire(), remarks };
     let written = cluster.sign_access_review(&header, request).await?;
     let change = PrivacyWriteResult { action: "review.sign", number: Some(written.version), changed: written.changed };
-    session.print_list(&change.report(lang, vec![say!(lang, "privacy-review-kept", number = written.version)]))
+    change.print(session, [say!(lang, "privacy-review-kept", number = written.version)])
 }
 
 fn to_json(review: &AccessReview) -> Object {
@@ -122,8 +117,9 @@ pub(super) fn review_report(reader: &Formatter<'_>, response: &GetAccessReviewRe
         reviews: Vec<Object> = response.reviews.iter().map(to_json).collect(),
         partial: bool = response.partial,
         files: Option<Object> = files.to_json(),
-        ..report_as_of_fields(response.as_of.as_ref()),
     };
     let table = actors::actor_table(lang, &response.actors).with_footer(footer).with_title(title);
-    Report::many("access_review", "actors", response.actors.iter().map(actors::to_json), table).with_head(head)
+    Report::many("access_review", "actors", response.actors.iter().map(actors::to_json), table)
+        .with_head(head)
+        .as_of(response.as_of.as_ref())
 }

@@ -5,7 +5,6 @@ use crate::clinic::agenda::state_name;
 use crate::exit::Exit;
 use crate::failure::Result;
 use crate::output::files::PrivateOutputFile;
-use crate::output::json::report_as_of_fields;
 use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::Args;
@@ -29,16 +28,11 @@ pub(super) async fn run(StatisticsArgs { year, to }: StatisticsArgs, session: &S
     let cluster = session.cluster_without_provisional()?.with_timeout();
     let lang = session.out.lang;
     let file = to.as_deref().map(PrivateOutputFile::create).transpose()?;
-    let counted =
-        cluster.client().get_statistics(GetStatisticsRequest { read: Some(cluster.read_options()), year }).await?;
+    let counted = cluster.client().get_statistics(GetStatisticsRequest { read: cluster.read(), year }).await?;
     let Some(file) = file else { return session.print_list(&report(lang, year, &counted)) };
     let name = file.write_and_persist(spreadsheets::statistics_csv(year, &counted.cells).as_bytes())?;
-    session.print_list(&spreadsheet_report(
-        lang,
-        &name,
-        counted.cells.len(),
-        say!(lang, "privacy-small-cells-left-out"),
-    ))
+    let advice = say!(lang, "privacy-small-cells-left-out");
+    session.print_list(&spreadsheet_report(lang, &name, counted.cells.len(), advice))
 }
 
 fn booking_state(cell: &StatisticsCell) -> Option<AppointmentState> {
@@ -76,7 +70,7 @@ pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> 
             patients: u32 = cell.patients,
         }
     };
-    let head = object! { year: u32 = year, ..report_as_of_fields(counted.as_of.as_ref()) };
+    let head = object! { year: u32 = year };
     let footer = vec![say!(lang, "privacy-small-cells-left-out")];
     let table = Table::of(&counted.cells)
         .left(Phrase("privacy-month"), |cell| format!("{year}-{:02}", cell.month))
@@ -86,5 +80,7 @@ pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> 
         .number(Phrase("count"), |cell| cell.count.to_string())
         .number(Phrase("privacy-patients"), |cell| cell.patients.to_string())
         .with_footer(footer);
-    Report::many("statistics", "cells", counted.cells.iter().map(value), table).with_head(head)
+    Report::many("statistics", "cells", counted.cells.iter().map(value), table)
+        .with_head(head)
+        .as_of(counted.as_of.as_ref())
 }

@@ -1,9 +1,11 @@
 //! Helpers that the privacy views share: dates, signed files, and the result of a write.
 
 use crate::backup::drill::view::verify_command_hint;
+use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::output::json::signed_files_json;
-use crate::output::{Cell, Report, Table, Tone, files};
+use crate::output::{Cell, Report, Table, files};
+use crate::session::Session;
 use crate::time;
 use plantao_json::{Object, object};
 use plantao_messages::Lang;
@@ -19,10 +21,6 @@ pub(super) fn format_day(lang: Lang, day: &str) -> String {
 /// Returns `None` for a field's default value, such as 0 or the empty string.
 pub(super) fn none_if_default<T: Default + PartialEq>(value: T) -> Option<T> {
     (value != T::default()).then_some(value)
-}
-
-pub(super) fn cell_with_tone(text: impl Into<String>, tone: Tone) -> Cell {
-    Cell { text: text.into(), tone }
 }
 
 /// The paths of a report, its signature and the cluster's key, if `--out` asked for them.
@@ -59,10 +57,13 @@ pub(super) struct PrivacyWriteResult {
 
 impl PrivacyWriteResult {
     /// `next` says what to do afterwards.
+    pub(super) fn print(&self, session: &Session, next: impl IntoIterator<Item = String>) -> Result<Exit> {
+        session.print_list(&self.report(session.out.lang, Vec::from_iter(next)))
+    }
+
     pub(super) fn report(&self, lang: Lang, next: Vec<String>) -> Report {
         let Self { action, number, changed } = *self;
-        let outcome = lang.localize(if changed { Phrase("confirmed") } else { Phrase("already-so") });
-        let mut fields = vec![(Phrase("outcome"), outcome.into())];
+        let mut fields = vec![(Phrase("outcome"), Cell::outcome(lang, changed))];
         fields.extend(number.map(|number| (Phrase("privacy-number"), number.to_string().into())));
         let item = object! { action: &str = action, number: Option<u32> = number, changed: bool = changed };
         Report::one("desk_change", "change", item, Table::from_fields(lang, fields).with_footer(next))

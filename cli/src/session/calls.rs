@@ -275,7 +275,7 @@ impl ClusterCalls {
     }
 
     /// The `read` field of a request.
-    fn read(&self) -> Option<ReadOptions> {
+    pub(crate) fn read(&self) -> Option<ReadOptions> {
         Some(self.read_options)
     }
 

@@ -3,6 +3,7 @@
 use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use plantao_net::id::{Id, LabelKind, id_for_label};
+use plantao_proto::public::v1::Unit;
 use plantao_text::Phrase;
 
 /// A shorter prefix is too ambiguous.
@@ -69,6 +70,21 @@ pub(crate) fn pick_candidate(what: Phrase, kind: LabelKind, text: &str, candidat
         }
     }
     Err(Failure::NotFound { what, text: text.to_owned() })
+}
+
+/// Returns the only one of `matches`. If there are several, the failure lists their labels.
+pub(crate) fn only_match<T: Copy>(what: Phrase, text: &str, matches: &[T], label: impl Fn(T) -> String) -> Result<T> {
+    let text = text.to_owned();
+    match matches {
+        [] => Err(Failure::NotFound { what, text }),
+        [only] => Ok(*only),
+        _ => Err(Failure::AmbiguousId { what, text, matches: matches.iter().copied().map(label).collect() }),
+    }
+}
+
+/// Returns a unit's short name, or its id if `units` lacks the unit.
+pub(crate) fn unit_slug(units: &[Unit], id: &[u8]) -> String {
+    units.iter().find(|unit| unit.id == id).map_or_else(|| format_id(id), |unit| unit.slug.clone())
 }
 
 /// Resolves a unit by id, short name or prefix.

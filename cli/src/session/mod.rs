@@ -16,13 +16,13 @@ pub(crate) mod web_app_addresses;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
+use crate::input;
 use crate::output::json::shows_forecast;
-use crate::output::{Formatter, Items, Output, Report, Table};
+use crate::output::{Cell, Formatter, Items, Output, Report, Table};
 use crate::session::calls::{ClusterCalls, WriteHeader};
 use crate::session::options::{GlobalOptions, WriteOptions};
 use crate::session::reachability::SlowNodePolicy;
-use crate::time::Zone;
-use crate::{input, time};
+use crate::time::{self, Zone};
 use plantao_client::connect::OpenError;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions, WriteConfirmation};
@@ -292,11 +292,9 @@ impl Session {
     ) -> Result<Exit> {
         match &written {
             Ok(done) if !self.out.format.is_json() && !is_id_content_conflict(done) => {
-                let lang = self.out.lang;
-                let outcome = lang.localize(if done.changed { Phrase("confirmed") } else { Phrase("already-so") });
-                let id = change.object.to_string();
-                let fields = vec![(Phrase("outcome"), outcome.into()), (noun, name.into()), (Phrase("id"), id.into())];
-                let table = Table::from_fields(lang, fields);
+                let outcome = (Phrase("outcome"), Cell::outcome(self.out.lang, done.changed));
+                let fields = vec![outcome, (noun, name.into()), (Phrase("id"), change.object.to_string().into())];
+                let table = Table::from_fields(self.out.lang, fields);
                 self.print_list(&Report { table, ..write_outcome_view(self, change, header, &written) })
             }
             _ => self.print_write_outcome(change, header, written),

@@ -66,16 +66,17 @@ impl Names {
         Self { known: names, for_people: true }
     }
 
-    /// Adds the names of patients, if the caller may read patients.
-    pub(crate) async fn with_patients<'a>(
-        mut self,
+    /// As [`Self::load_directory`], and adds the names of `patients` if the caller may read patients.
+    pub(crate) async fn load<'a>(
         session: &Session,
         calls: &ClusterCalls,
-        patients: impl Iterator<Item = &'a [u8]>,
+        patients: impl IntoIterator<Item = &'a [u8]>,
     ) -> Self {
-        if !self.for_people || !may_read_patients(session) {
-            return self;
+        let mut names = Self::load_directory(session, calls).await;
+        if !names.for_people || !may_read_patients(session) {
+            return names;
         }
+        let patients = patients.into_iter();
         let wanted: BTreeSet<Id> = patients.filter_map(|id| Id::from_wire(id).ok()).take(PATIENTS_MAX).collect();
         let requests = wanted.into_iter().map(|id| async move { (id, calls.patient(id, 0).await) });
         // Collected first: a stream over a closure that borrows would not be `Send`.
@@ -86,7 +87,7 @@ impl Names {
                 Ok((_, patient)) => {
                     let name = display_name(&displayed_demographics(&patient)).to_owned();
                     if !name.is_empty() {
-                        self.known.insert(id.as_bytes().to_vec(), name);
+                        names.known.insert(id.as_bytes().to_vec(), name);
                     }
                 }
                 // The next request would fail in the same way.
@@ -94,7 +95,7 @@ impl Names {
                 Err(_) => {}
             }
         }
-        self
+        names
     }
 
     /// Whether somebody reads this at a terminal.
@@ -148,8 +149,7 @@ pub(crate) async fn refusal_subject(session: &Session, failure: &Failure) -> Ref
             (Some(conflict), _) => (conflict.id, Some(conflict.holder)),
             (None, patient) => (patient?, None),
         };
-        let names = Names::load_directory(session, &calls).await;
-        let names = names.with_patients(session, &calls, std::iter::once(id.as_bytes().as_slice())).await;
+        let names = Names::load(session, &calls, [id.as_bytes().as_slice()]).await;
         let slot = match holder {
             Some(holder) => calls.appointment(holder, WITHOUT_CONTENT).await.ok().and_then(|(_, booking)| booking.slot),
             None => None,

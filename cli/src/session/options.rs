@@ -117,3 +117,11 @@ pub(crate) struct PatientListOptions {
     #[arg(long, help = "help-of-patient-newest-first")]
     pub(crate) newest_first: bool,
 }
+
+/// Returns the parser of an argument that takes one of the names in `choices`.
+pub(crate) fn choice_parser<T: Copy + Send + Sync>(choices: &'static [(&str, T)]) -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(choices.iter().map(|(name, _)| *name)).map(|given| {
+        let (_, value) = choices.iter().find(|(name, _)| *name == given).expect("clap has checked the name");
+        *value
+    })
+}

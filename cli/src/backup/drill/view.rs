@@ -42,7 +42,7 @@ fn rto_cell(drill: &Drill, measures: &[DrillMeasure]) -> Cell {
 
 fn goal_cell(mark: &str, worst_ms: Option<u64>, goal_ms: u64) -> Cell {
     let Some(ms) = worst_ms else { return "–".into() };
-    Cell { text: format!("{mark}{}", format_span(ms)), tone: if ms > goal_ms { Tone::Bad } else { Tone::Plain } }
+    Cell::new(format!("{mark}{}", format_span(ms)), if ms > goal_ms { Tone::Bad } else { Tone::Plain })
 }
 
 fn to_json(drill: &Drill) -> Object {

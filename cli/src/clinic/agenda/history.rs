@@ -3,7 +3,6 @@
 use super::{BookingFormatter, author_name, load_directory_names, parse_appointment_id, slot_json};
 use crate::exit::Exit;
 use crate::failure::Result;
-use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Report, Table};
 use crate::session::{Session, ids};
 use crate::time;
@@ -12,7 +11,7 @@ use itertools::Itertools;
 use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::public::v1::{Appointment, AppointmentVersion, ListAppointmentVersionsResponse};
-use plantao_text::{Phrase, text};
+use plantao_text::Phrase;
 use std::collections::BTreeSet;
 
 #[derive(Debug, Args)]
@@ -25,9 +24,8 @@ pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let id = parse_appointment_id(&args.appointment)?;
     let response = cluster.appointment_versions(id).await?;
-    let names = load_directory_names(session, &cluster).await;
-    let formatter =
-        BookingFormatter { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names: &names };
+    let names = &load_directory_names(session, &cluster, []).await;
+    let formatter = BookingFormatter { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names };
     session.print_list(&history_report(&formatter, &ids::format_id(id.as_bytes()), &response))
 }
 
@@ -51,38 +49,37 @@ fn to_json(one: &AppointmentVersion) -> Object {
 }
 
 fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListAppointmentVersionsResponse) -> Report {
-    let translate = |say| formatter.lang.say(&say);
-    let zone_of = |one: &AppointmentVersion| formatter.zone.unit_zone(&one.slot.clone().unwrap_or_default().unit_id);
+    let BookingFormatter { lang, zone, names } = *formatter;
     let slot = |one: &AppointmentVersion| one.slot.clone().unwrap_or_default();
+    let zone_of = |one: &AppointmentVersion| zone.unit_zone(&slot(one).unit_id);
     let head = object! {
         appointment_id: &str = id,
         patient_id: String = ids::format_id(&response.patient_id),
         older_missing: bool = response.older_missing,
-        ..report_as_of_fields(response.as_of.as_ref()),
     };
-    let zones: BTreeSet<String> =
-        response.versions.iter().map(|one| zone_of(one).name_with_abbreviation(one.at_ms)).collect();
-    let zones =
-        (!zones.is_empty()).then(|| say!(formatter.lang, "cli-time-zones", zones = Vec::from_iter(zones).join(", ")));
-    let footer = zones.into_iter().chain(response.older_missing.then(|| translate(text!("undo-older-missing"))));
+    let zones = BTreeSet::from_iter(response.versions.iter().map(|one| zone_of(one).name_with_abbreviation(one.at_ms)));
+    let zones = (!zones.is_empty()).then(|| say!(lang, "cli-time-zones", zones = zones.iter().join(", ")));
+    let footer = zones.into_iter().chain(response.older_missing.then(|| say!(lang, "undo-older-missing")));
     let table = Table::of(&response.versions)
         .number(Phrase("version"), |one| Cell::version(one.version))
-        .left(Phrase("at"), |one| zone_of(one).format_minute_with_zone(one.at_ms, formatter.lang))
-        .left(Phrase("start"), |one| zone_of(one).format_minute_with_zone(slot(one).start_ms, formatter.lang))
-        .left(Phrase("practitioner"), |one| formatter.names.name_or_id(&slot(one).practitioner_id))
-        .left(Phrase("room"), |one| formatter.names.name_or_id(&slot(one).room_id))
+        .left(Phrase("at"), |one| zone_of(one).format_minute_with_zone(one.at_ms, lang))
+        .left(Phrase("start"), |one| zone_of(one).format_minute_with_zone(slot(one).start_ms, lang))
+        .left(Phrase("practitioner"), |one| names.name_or_id(&slot(one).practitioner_id))
+        .left(Phrase("room"), |one| names.name_or_id(&slot(one).room_id))
         .left(Phrase("state"), |one| formatter.state_cell(&version_to_booking(one)))
-        .wide(Phrase("encaixe"), |one| Cell::yes_or_no(formatter.lang, one.encaixe))
+        .wide(Phrase("encaixe"), |one| Cell::yes_or_no(lang, one.encaixe))
         .left(Phrase("reason"), |one| {
             let restored =
-                (one.restored_version > 0).then(|| translate(text!("undo-restored", version = one.restored_version)));
+                (one.restored_version > 0).then(|| say!(lang, "undo-restored", version = one.restored_version));
             [restored.unwrap_or_default(), one.reason.clone()].iter().filter(|text| !text.is_empty()).join(": ")
         })
         .left(Phrase("author"), |one| author_name(&one.author, &one.author_id))
-        .wide(Phrase("confirmed"), |one| Cell::yes_or_no(formatter.lang, one.confirmed))
+        .wide(Phrase("confirmed"), |one| Cell::yes_or_no(lang, one.confirmed))
         .wide(Phrase("service"), |one| &one.service)
         .with_footer(footer);
-    Report::many("appointment_history", "versions", response.versions.iter().map(to_json), table).with_head(head)
+    Report::many("appointment_history", "versions", response.versions.iter().map(to_json), table)
+        .with_head(head)
+        .as_of(response.as_of.as_ref())
 }
 
 #[cfg(test)]

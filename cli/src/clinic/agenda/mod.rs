@@ -5,13 +5,13 @@ pub(crate) mod history;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::input;
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::names::Names;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, WriteTarget, ids};
-use crate::time::Zone;
-use crate::{input, time};
+use crate::time::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_json::{Object, object};
 use plantao_messages::Lang;
@@ -217,23 +217,22 @@ async fn list(args: ListArgs, session: &Session) -> Result<Exit> {
     };
     let (from_ms, to_ms) = args.time_range_ms(&zone.unit_zone(&unit.unwrap_or_default()))?;
     let (as_of, appointments) = cluster.appointments(&agenda_owner, from_ms, to_ms).await?;
-    let names = load_directory_names(session, &cluster).await;
-    let names = names.with_patients(session, &cluster, appointments.iter().map(|entry| &*entry.patient_id)).await;
+    let names = load_directory_names(session, &cluster, appointments.iter().map(|entry| &*entry.patient_id)).await;
     let formatter = BookingFormatter { lang: session.out.lang, zone, names: &names };
     session.print_list(&list_view(&formatter, as_of.as_ref(), &appointments))
 }
 
 /// Returns how to show professionals and rooms: by name for people, by label for programs that read a table.
-pub(super) async fn load_directory_names(session: &Session, cluster: &ClusterCalls) -> Names {
-    let names = Names::load_directory(session, cluster).await;
+pub(super) async fn load_directory_names<'a>(
+    session: &Session,
+    cluster: &ClusterCalls,
+    patients: impl IntoIterator<Item = &'a [u8]>,
+) -> Names {
+    let names = Names::load(session, cluster, patients).await;
     if names.are_shown_at_terminal() || session.out.format.is_json() {
         return names;
     }
-    Names::from_labels(load_labels(cluster).await)
-}
-
-/// Returns the labels of professionals and rooms by id. Errors are ignored, because the table is usable without labels.
-async fn load_labels(cluster: &ClusterCalls) -> BTreeMap<Vec<u8>, String> {
+    // An error only leaves labels out, because the table is usable without them.
     let mut labels = BTreeMap::new();
     if let Ok((_, all)) = cluster.practitioners(None).await {
         labels.extend(all.into_iter().map(|entry| (entry.id.to_vec(), entry.label)));
@@ -242,7 +241,7 @@ async fn load_labels(cluster: &ClusterCalls) -> BTreeMap<Vec<u8>, String> {
         labels.extend(all.into_iter().map(|entry| (entry.id.to_vec(), entry.label)));
     }
     labels.retain(|_, label| !label.is_empty());
-    labels
+    Names::from_labels(labels)
 }
 
 async fn get(args: GetArgs, session: &Session) -> Result<Exit> {
@@ -252,10 +251,8 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit> {
     if args.raw {
         return session.print_document(as_of.as_ref(), &booking.document);
     }
-    let names = Names::load_directory(session, &cluster).await;
-    let names = names.with_patients(session, &cluster, std::iter::once(&*booking.patient_id)).await;
-    let formatter =
-        BookingFormatter { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names: &names };
+    let names = &Names::load(session, &cluster, [&*booking.patient_id]).await;
+    let formatter = BookingFormatter { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names };
     session.print_list(&booking_view(&formatter, as_of.as_ref(), &booking, args.content))
 }
 
@@ -265,10 +262,7 @@ fn parse_appointment_id(text: &str) -> Result<Id> {
 
 async fn book(args: BookArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
-    let document = match &args.document {
-        Some(path) => input::read_file(path, DOCUMENT_BYTES_MAX)?,
-        None => Vec::new(),
-    };
+    let document = args.document.map(|path| input::read_file(&path, DOCUMENT_BYTES_MAX)).transpose()?;
     let slot = args.slot.resolve_slot(&cluster, session).await?;
     let patient = ids::resolve_patient(&cluster, &args.patient).await?;
     let header = session.write_header(&args.write)?;
@@ -279,7 +273,7 @@ async fn book(args: BookArgs, session: &Session) -> Result<Exit> {
         patient_id: patient.to_wire(),
         slot: Some(slot),
         encaixe_reason: args.slot.encaixe.unwrap_or_default(),
-        document: document.into(),
+        document: document.unwrap_or_default().into(),
     };
     let written = cluster.book(&header, request).await;
     session.print_write_outcome(WriteTarget { action: "agenda.book", object }, &header, written)
@@ -303,7 +297,7 @@ async fn move_booking(args: MoveArgs, session: &Session) -> Result<Exit> {
 
 async fn change_state(
     args: StateChangeArgs,
-    state: AppointmentState,
+    to: AppointmentState,
     action: &'static str,
     session: &Session,
 ) -> Result<Exit> {
@@ -314,7 +308,7 @@ async fn change_state(
         header: None,
         appointment_id: object.to_wire(),
         seen_version: args.seen_version,
-        state: state.into(),
+        state: to.into(),
         reason: args.reason,
     };
     let written = cluster.change_appointment_state(&header, request).await;
@@ -329,6 +323,11 @@ pub(super) struct BookingFormatter<'a> {
 }
 
 impl BookingFormatter<'_> {
+    /// Formats a time in the time zone of `unit`, with the zone's short name.
+    pub(crate) fn unit_time(&self, unit: &[u8], ms: i64) -> String {
+        self.zone.unit_zone(unit).format_minute_with_zone(ms, self.lang)
+    }
+
     pub(crate) fn state_cell(&self, appointment: &Appointment) -> Cell {
         let (word, tone) = match appointment.state() {
             AppointmentState::Unspecified => return "?".into(),
@@ -343,7 +342,7 @@ impl BookingFormatter<'_> {
 }
 
 /// Returns the login or certificate name that made a change, or its id if the cluster has no name for it.
-pub(super) fn author_name(name: &str, id: &[u8]) -> String {
+pub(crate) fn author_name(name: &str, id: &[u8]) -> String {
     if name.is_empty() { ids::format_id(id) } else { name.to_owned() }
 }
 
@@ -383,36 +382,29 @@ pub(super) fn slot_json(booking: &Appointment) -> Object {
 }
 
 fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointments: &[Appointment]) -> Report {
+    let BookingFormatter { lang, zone, names } = *formatter;
     let mut sorted: Vec<&Appointment> = appointments.iter().collect();
-    sorted.sort_by_cached_key(|booking| {
-        booking.slot.as_ref().map(|slot| (slot.start_ms, formatter.names.name_or_id(&slot.practitioner_id)))
+    sorted.sort_by_cached_key(|one| {
+        one.slot.as_ref().map(|slot| (slot.start_ms, names.name_or_id(&slot.practitioner_id)))
     });
     let slot = |booking: &Appointment| booking.slot.clone().unwrap_or_default();
-    let time =
-        |booking: &Appointment, ms| formatter.zone.unit_zone(&slot(booking).unit_id).format_minute(ms, formatter.lang);
-    // An id of 36 characters is for wide tables only.
-    let is_patient_wide = !formatter.names.are_shown_at_terminal();
+    let time = |booking: &Appointment, ms| zone.unit_zone(&slot(booking).unit_id).format_minute(ms, lang);
     let table = Table::of(&sorted)
         .left(Phrase("start"), |booking| time(booking, slot(booking).start_ms))
         .left(Phrase("end"), |booking| time(booking, slot(booking).end_ms))
-        .left(Phrase("practitioner"), |booking| formatter.names.name_or_id(&slot(booking).practitioner_id))
-        .left(Phrase("room"), |booking| formatter.names.name_or_id(&slot(booking).room_id))
-        .column(Column { wide: is_patient_wide, ..Column::left(Phrase("patient")) }, |booking| {
-            formatter.names.name_or_id(&booking.patient_id)
-        })
+        .left(Phrase("practitioner"), |booking| names.name_or_id(&slot(booking).practitioner_id))
+        .left(Phrase("room"), |booking| names.name_or_id(&slot(booking).room_id))
+        .left(Phrase("patient"), |booking| names.name_or_id(&booking.patient_id))
+        // An id of 36 characters is for wide tables only.
+        .wide_if(!names.are_shown_at_terminal())
         .left(Phrase("state"), |booking| formatter.state_cell(booking))
-        .wide(Phrase("encaixe"), |booking| Cell::yes_or_no(formatter.lang, booking.encaixe))
+        .wide(Phrase("encaixe"), |booking| Cell::yes_or_no(lang, booking.encaixe))
         .left(Phrase("id"), |booking| ids::format_id(&booking.id))
         .number(Phrase("version"), |booking| Cell::version(booking.version));
     Report::many("appointment_list", "appointments", appointments.iter().map(to_json), table).as_of(as_of)
 }
 
-fn booking_view(
-    formatter: &BookingFormatter<'_>,
-    as_of: Option<&AsOf>,
-    booking: &Appointment,
-    content: bool,
-) -> Report {
+fn booking_view(formatter: &BookingFormatter, as_of: Option<&AsOf>, booking: &Appointment, content: bool) -> Report {
     let slot = booking.slot.clone().unwrap_or_default();
     let mut item = object! { confirmed: bool = booking.confirmed, ..to_json(booking) };
     let mut fields: Vec<(Phrase, Cell)> = vec![

@@ -4,11 +4,11 @@ mod who;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::{Cell, Column, Format, Report, Table, Tone};
+use crate::output::{Cell, Format, Report, Table, Tone};
 use crate::session::names::Names;
+use crate::session::options::choice_parser;
 use crate::session::{Session, ids};
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
@@ -30,69 +30,28 @@ pub(crate) enum AuditCommand {
     Who(who::PatientAccessAuditArgs),
 }
 
-/// A module of the clinic's data, by which `audit` and `watch` filter changes.
-#[derive(Debug, Clone, Copy, clap::ValueEnum)]
-pub(crate) enum ModuleArg {
-    Directory,
-    Patients,
-    Agenda,
-    Records,
-    Consents,
-    Audit,
-    Cluster,
-    Keys,
-    Images,
-    Documents,
-    #[value(name = "unit_documents")]
-    UnitDocuments,
-    People,
-    Pending,
-    Privacy,
-    Backups,
-}
-
-impl From<ModuleArg> for Module {
-    fn from(module: ModuleArg) -> Self {
-        match module {
-            ModuleArg::Directory => Self::Directory,
-            ModuleArg::Patients => Self::Patients,
-            ModuleArg::Agenda => Self::Agenda,
-            ModuleArg::Records => Self::Records,
-            ModuleArg::Consents => Self::Consents,
-            ModuleArg::Audit => Self::Audit,
-            ModuleArg::Cluster => Self::Cluster,
-            ModuleArg::Keys => Self::Keys,
-            ModuleArg::Images => Self::Images,
-            ModuleArg::Documents => Self::Documents,
-            ModuleArg::UnitDocuments => Self::UnitDocuments,
-            ModuleArg::People => Self::People,
-            ModuleArg::Pending => Self::Pending,
-            ModuleArg::Privacy => Self::Privacy,
-            ModuleArg::Backups => Self::Backups,
-        }
-    }
-}
+/// The modules of the clinic's data, by which `audit` and `watch` filter changes.
+pub(crate) const MODULES: &[(&str, Module)] = &[
+    ("directory", Module::Directory),
+    ("patients", Module::Patients),
+    ("agenda", Module::Agenda),
+    ("records", Module::Records),
+    ("consents", Module::Consents),
+    ("audit", Module::Audit),
+    ("cluster", Module::Cluster),
+    ("keys", Module::Keys),
+    ("images", Module::Images),
+    ("documents", Module::Documents),
+    ("unit_documents", Module::UnitDocuments),
+    ("people", Module::People),
+    ("pending", Module::Pending),
+    ("privacy", Module::Privacy),
+    ("backups", Module::Backups),
+];
 
 /// A module's name, the same in every language, because it is what `--module` takes.
 pub(crate) fn module_name(module: Module) -> &'static str {
-    match module {
-        Module::Unspecified => "unknown",
-        Module::Directory => "directory",
-        Module::Patients => "patients",
-        Module::Agenda => "agenda",
-        Module::Records => "records",
-        Module::Consents => "consents",
-        Module::Audit => "audit",
-        Module::Cluster => "cluster",
-        Module::Keys => "keys",
-        Module::Images => "images",
-        Module::Documents => "documents",
-        Module::UnitDocuments => "unit_documents",
-        Module::People => "people",
-        Module::Pending => "pending",
-        Module::Privacy => "privacy",
-        Module::Backups => "backups",
-    }
+    MODULES.iter().find(|(_, known)| *known == module).map_or("unknown", |(name, _)| name)
 }
 
 #[derive(Debug, Args)]
@@ -109,8 +68,8 @@ pub(crate) struct ListArgs {
     limit: u32,
     #[arg(long, value_name = "PATIENT", help = "help-audit-list-patient")]
     patient: Option<String>,
-    #[arg(long, value_enum, value_name = "MODULE", help = "help-audit-list-module")]
-    module: Option<ModuleArg>,
+    #[arg(long, value_parser = choice_parser(MODULES), value_name = "MODULE", help = "help-audit-list-module")]
+    module: Option<Module>,
     #[arg(long, value_name = "UNIT", help = "help-agenda-of-whom-unit")]
     unit: Option<String>,
     #[arg(long, value_name = "UUID", help = "help-audit-list-actor")]
@@ -130,7 +89,7 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
                 read: None,
                 from_sequence: args.from,
                 patient_id: wire(patient),
-                module: args.module.map_or(Module::Unspecified, Module::from).into(),
+                module: args.module.unwrap_or_default().into(),
                 unit_id: wire(ids::resolve_optional_unit(&cluster, args.unit.as_deref()).await?),
                 actor_id: wire(args.actor),
                 page_size: PAGE_ITEMS.min(args.limit),
@@ -149,21 +108,19 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
                 request.from_sequence = response.next_sequence;
             }
             entries.truncate(limit);
-            let names = Names::load_directory(session, &cluster).await;
             let patients = entries.iter().filter(|_| session.out.format == Format::Wide).map(|one| &*one.patient_id);
-            let names = names.with_patients(session, &cluster, patients).await;
+            let names = Names::load(session, &cluster, patients).await;
             session.print_list(&list_view(session.out.lang, &session.zone, as_of.as_ref(), &entries, &names))
         }
         AuditCommand::Who(args) => who::run(args, session).await,
         AuditCommand::Verify => {
             let response = cluster.verify_audit_trail().await?;
             session.out.print_report(&verify_view(session.out.lang, &response))?;
-            if response.whole {
-                session.note(text!("cli-trail-whole", entries = response.entries));
-                Ok(Exit::Done)
-            } else {
-                Err(Failure::AuditTrailBroken { sequence: response.broken_at })
+            if !response.whole {
+                return Err(Failure::AuditTrailBroken { sequence: response.broken_at });
             }
+            session.note(text!("cli-trail-whole", entries = response.entries));
+            Ok(Exit::Done)
         }
     }
 }
@@ -202,7 +159,6 @@ fn object_name(entry: &AuditEntry, names: &Names) -> String {
 }
 
 fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntry], names: &Names) -> Report {
-    let is_made_wide = entries.iter().all(|entry| entry.made_ms == 0);
     let table = Table::of(entries)
         .number(Phrase("sequence"), |entry| entry.sequence.to_string())
         .left(Phrase("at"), |entry| zone.format_minute(entry.at_ms, lang))
@@ -215,15 +171,14 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntr
         .left(Phrase("access-role"), |entry| say!(lang, "audit-key", key = entry.role))
         .left(Phrase("refusal"), |entry| match entry.refusal {
             0 => Cell::from("–"),
-            code => Cell { text: format!("PLT-{code:04}"), tone: Tone::Warn },
+            code => Cell::new(format!("PLT-{code:04}"), Tone::Warn),
         })
         .wide(Phrase("actor"), |entry| ids::format_id(&entry.actor_id))
         .wide_number(Phrase("node"), |entry| entry.via_node_id.to_string())
         .wide(Phrase("patient"), |entry| names.name_or_id(&entry.patient_id))
         .wide(Phrase("request"), |entry| ids::format_id(&entry.request_id))
-        .column(Column { wide: is_made_wide, ..Column::left(Phrase("outbox-made")) }, |entry| {
-            zone.format_minute_if_set(entry.made_ms, lang)
-        });
+        .left(Phrase("outbox-made"), |entry| zone.format_minute_if_set(entry.made_ms, lang))
+        .wide_if(entries.iter().all(|entry| entry.made_ms == 0));
     Report::many("audit_list", "entries", entries.iter().map(to_json), table).as_of(as_of)
 }
 

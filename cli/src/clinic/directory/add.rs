@@ -1,13 +1,13 @@
 //! Commands that change the directory. Ids follow from labels as in `plantao import`, so a later import finds them.
 
+use super::DirectoryEntry;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::session::calls::ClusterCalls;
 use crate::session::idempotence::Differences;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, WriteTarget, ids};
-use crate::time;
-use crate::time::{ZONE_DEFAULT, Zone};
+use crate::time::{self, ZONE_DEFAULT, Zone};
 use clap::Args;
 use plantao_client::WriteConfirmation;
 use plantao_net::id::LabelKind;
@@ -80,8 +80,9 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit> 
         && let (_, units) = cluster.units().await?
         && let Some(existing) = units.into_iter().find(|existing| existing.id == id.to_wire())
     {
-        let existing = DirectoryEntry { name: &existing.name, unit_id: &[], retired_ms: existing.retired_ms };
-        check_matches_request("unit", args.slug.as_str(), existing, DirectoryEntry::new(&name, &[]), &cluster).await?;
+        let existing = DirectoryEntry { name: &existing.name, retired_ms: existing.retired_ms, ..Default::default() };
+        let wanted = DirectoryEntry { name: &name, label: args.slug.as_str(), ..Default::default() };
+        check_matches_request("unit", existing, wanted, &cluster).await?;
     }
     let is_new = written.as_ref().is_ok_and(|done| done.changed);
     let target = WriteTarget { action: "unit.add", object: id };
@@ -101,16 +102,13 @@ pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> 
     let requested = v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() };
     let practitioner = Some(requested.clone());
     let header = session.write_header(&write)?;
-    let written =
-        cluster.register_practitioner(&header, v1::RegisterPractitionerRequest { header: None, practitioner }).await;
+    let request = v1::RegisterPractitionerRequest { header: None, practitioner };
+    let written = cluster.register_practitioner(&header, request).await;
     if entry_may_exist(&written)
         && let (_, practitioners) = cluster.practitioners(None).await?
-        && let Some(existing) = practitioners.into_iter().find(|existing| existing.id == requested.id)
+        && let Some(existing) = practitioners.iter().find(|existing| existing.id == requested.id)
     {
-        let existing =
-            DirectoryEntry { name: &existing.name, unit_id: &existing.unit_id, retired_ms: existing.retired_ms };
-        let wanted = DirectoryEntry::new(&requested.name, &requested.unit_id);
-        check_matches_request("practitioner", &requested.label, existing, wanted, &cluster).await?;
+        check_matches_request("practitioner", existing.into(), (&requested).into(), &cluster).await?;
     }
     let target = WriteTarget { action: "practitioner.add", object: id };
     session.print_directory_addition(Phrase("practitioner"), &display_name, target, &header, written)
@@ -128,28 +126,12 @@ pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<E
     let written = cluster.register_room(&header, v1::RegisterRoomRequest { header: None, room }).await;
     if entry_may_exist(&written)
         && let (_, rooms) = cluster.rooms(None).await?
-        && let Some(existing) = rooms.into_iter().find(|existing| existing.id == requested.id)
+        && let Some(existing) = rooms.iter().find(|existing| existing.id == requested.id)
     {
-        let existing =
-            DirectoryEntry { name: &existing.name, unit_id: &existing.unit_id, retired_ms: existing.retired_ms };
-        let wanted = DirectoryEntry::new(&requested.name, &requested.unit_id);
-        check_matches_request("room", &requested.label, existing, wanted, &cluster).await?;
+        check_matches_request("room", existing.into(), (&requested).into(), &cluster).await?;
     }
     let target = WriteTarget { action: "room.add", object: id };
     session.print_directory_addition(Phrase("room"), &display_name, target, &header, written)
-}
-
-/// The values of a unit, room or professional that `add` sets. A unit has no `unit_id`.
-struct DirectoryEntry<'a> {
-    name: &'a str,
-    unit_id: &'a [u8],
-    retired_ms: i64,
-}
-
-impl<'a> DirectoryEntry<'a> {
-    const fn new(name: &'a str, unit_id: &'a [u8]) -> Self {
-        Self { name, unit_id, retired_ms: 0 }
-    }
 }
 
 /// Whether the cluster has kept an earlier entry with this id, by confirming or by refusing the write.
@@ -160,10 +142,9 @@ fn entry_may_exist(written: &Result<WriteConfirmation>) -> bool {
     }
 }
 
-/// Fails if the entry `label` of the command `noun` is not as asked.
+/// Fails if an existing entry of the command `noun` is not as asked.
 async fn check_matches_request(
     noun: &str,
-    label: &str,
     existing: DirectoryEntry<'_>,
     requested: DirectoryEntry<'_>,
     cluster: &ClusterCalls,
@@ -172,13 +153,11 @@ async fn check_matches_request(
     differences.add_if_different("--name", existing.name, requested.name);
     if existing.unit_id != requested.unit_id {
         let (_, units) = cluster.units().await?;
-        let slug = |id: &[u8]| {
-            units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
-        };
+        let slug = |id| ids::unit_slug(&units, id);
         differences.add_if_different("--unit", slug(existing.unit_id), slug(requested.unit_id));
     }
     if existing.retired_ms != 0 {
-        differences.add(text!("install-is-retired", label));
+        differences.add(text!("install-is-retired", label = requested.label));
     }
     differences.ensure_none(text!("install-change-entry", noun))
 }

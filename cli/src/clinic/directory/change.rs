@@ -4,7 +4,7 @@ use crate::exit::Exit;
 use crate::failure::Result;
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
-use crate::session::{Session, WriteTarget, ids};
+use crate::session::{Session, WriteTarget, ids, leader_todo};
 use clap::Args;
 use plantao_client::Id;
 use plantao_proto::public::v1::{self, EntryKind};
@@ -40,11 +40,8 @@ pub(super) async fn rename_entry(kind: EntryKind, args: RenameArgs, session: &Se
         EntryKind::Room => "room.rename",
         EntryKind::Unit | EntryKind::Unspecified => "unit.rename",
     };
-    session.print_write_outcome(
-        WriteTarget { action, object: id },
-        &header,
-        cluster.rename_entry(&header, request).await,
-    )
+    let written = cluster.rename_entry(&header, request).await;
+    session.print_write_outcome(WriteTarget { action, object: id }, &header, written)
 }
 
 pub(super) async fn retire_entry(kind: EntryKind, args: RetireArgs, session: &Session) -> Result<Exit> {
@@ -57,15 +54,11 @@ pub(super) async fn retire_entry(kind: EntryKind, args: RetireArgs, session: &Se
         EntryKind::Room => "room.retire",
         EntryKind::Unit | EntryKind::Unspecified => "unit.retire",
     };
-    let exit = session.print_write_outcome(
-        WriteTarget { action, object: id },
-        &header,
-        cluster.retire_entry(&header, request).await,
-    )?;
+    let written = cluster.retire_entry(&header, request).await;
+    let exit = session.print_write_outcome(WriteTarget { action, object: id }, &header, written)?;
     if kind == EntryKind::Unit && !args.undo && exit == Exit::Done {
         session.hint(text!("change-what-remains"));
-        let items =
-            crate::session::leader_todo::fetch_leader_todo(session).await.into_iter().flat_map(|(_, list)| list.items);
+        let items = leader_todo::fetch_leader_todo(session).await.into_iter().flat_map(|(_, list)| list.items);
         for item in items.filter(|item| item.id.starts_with("retired-")) {
             session.print_hint(&format!("▲ {} → {}", item.what, item.remedy));
         }

@@ -8,8 +8,7 @@ use crate::failure::Result;
 use crate::output::{Report, Table};
 use crate::session::names::Names;
 use crate::session::{Session, ids};
-use crate::time;
-use crate::time::{ZONE_DEFAULT, Zone};
+use crate::time::{self, ZONE_DEFAULT, Zone};
 use clap::{Args, Subcommand};
 use plantao_json::object;
 use plantao_messages::{Lang, say};
@@ -73,12 +72,8 @@ pub(crate) async fn run_unit_command(command: UnitCommand, session: &Session) ->
         UnitCommand::List => {
             let cluster = session.cluster()?;
             let (as_of, units) = cluster.units().await?;
-            session.print_list(&unit_view(
-                &Zone::from_name(ZONE_DEFAULT)?.with_units(&cluster.unit_zones().await?),
-                as_of.as_ref(),
-                &units,
-                session.out.lang,
-            ))
+            let zone = Zone::from_name(ZONE_DEFAULT)?.with_units(&cluster.unit_zones().await?);
+            session.print_list(&unit_view(&zone, as_of.as_ref(), &units, session.out.lang))
         }
     }
 }
@@ -95,15 +90,8 @@ pub(crate) async fn run_practitioner_command(command: PractitionerCommand, sessi
     let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
     let (as_of, practitioners) = cluster.practitioners(unit).await?;
     let names = Names::load_directory(session, &cluster).await;
-    let rows = practitioners.iter().map(PractitionerOrRoom::of_practitioner).collect::<Vec<_>>();
-    session.print_list(&labelled_entries_report(
-        "practitioner_list",
-        "practitioners",
-        as_of.as_ref(),
-        &rows,
-        &names,
-        session.out.lang,
-    ))
+    let report = entries_report("practitioner_list", "practitioners", &practitioners, &names, session.out.lang);
+    session.print_list(&report.as_of(as_of.as_ref()))
 }
 
 /// Runs `plantao room`.
@@ -118,8 +106,7 @@ pub(crate) async fn run_room_command(command: RoomCommand, session: &Session) ->
     let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
     let (as_of, rooms) = cluster.rooms(unit).await?;
     let names = Names::load_directory(session, &cluster).await;
-    let rows = rooms.iter().map(PractitionerOrRoom::of_room).collect::<Vec<_>>();
-    session.print_list(&labelled_entries_report("room_list", "rooms", as_of.as_ref(), &rows, &names, session.out.lang))
+    session.print_list(&entries_report("room_list", "rooms", &rooms, &names, session.out.lang).as_of(as_of.as_ref()))
 }
 
 fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> Report {
@@ -130,7 +117,7 @@ fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> R
             slug: &str = &unit.slug,
             name: &str = &unit.name,
             time_zone: &str = own.name(),
-            retired_at: Option<String> = retired_at(unit.retired_ms),
+            retired_at: Option<String> = time::rfc3339_if_set(unit.retired_ms),
             former_names: Vec<&str> = former_names(&unit.former_names),
         }
     });
@@ -146,10 +133,6 @@ fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> R
         .wide(Phrase("id"), |unit| ids::format_id(&unit.id))
         .with_footer(footer);
     Report::many("unit_list", "units", values, table).as_of(as_of)
-}
-
-fn retired_at(retired_ms: i64) -> Option<String> {
-    time::rfc3339(retired_ms).filter(|_| retired_ms != 0)
 }
 
 pub(super) fn former_names(names: &[FormerName]) -> Vec<&str> {
@@ -177,10 +160,10 @@ fn natural_sort_key(text: &str) -> Vec<(String, u64)> {
     parts
 }
 
-/// The fields that professionals and rooms have in common.
-struct PractitionerOrRoom<'a> {
-    id: String,
-    unit: String,
+/// The fields that professionals, rooms and units have in common. A unit has no `unit_id`.
+#[derive(Default)]
+struct DirectoryEntry<'a> {
+    id: &'a [u8],
     unit_id: &'a [u8],
     name: &'a str,
     label: &'a str,
@@ -188,65 +171,43 @@ struct PractitionerOrRoom<'a> {
     former_names: &'a [FormerName],
 }
 
-impl<'a> PractitionerOrRoom<'a> {
-    fn of_practitioner(entry: &'a Practitioner) -> Self {
-        Self {
-            id: ids::format_id(&entry.id),
-            unit: ids::format_id(&entry.unit_id),
-            unit_id: &entry.unit_id,
-            name: &entry.name,
-            label: &entry.label,
-            retired_ms: entry.retired_ms,
-            former_names: &entry.former_names,
-        }
-    }
-
-    fn of_room(entry: &'a Room) -> Self {
-        Self {
-            id: ids::format_id(&entry.id),
-            unit: ids::format_id(&entry.unit_id),
-            unit_id: &entry.unit_id,
-            name: &entry.name,
-            label: &entry.label,
-            retired_ms: entry.retired_ms,
-            former_names: &entry.former_names,
-        }
+impl<'a> From<&'a Practitioner> for DirectoryEntry<'a> {
+    fn from(Practitioner { id, unit_id, name, label, retired_ms, former_names, .. }: &'a Practitioner) -> Self {
+        Self { id, unit_id, name, label, retired_ms: *retired_ms, former_names }
     }
 }
 
-fn labelled_entries_report(
-    kind: &'static str,
-    key: &'static str,
-    as_of: Option<&AsOf>,
-    rows: &[PractitionerOrRoom<'_>],
-    names: &Names,
-    lang: Lang,
-) -> Report {
+impl<'a> From<&'a Room> for DirectoryEntry<'a> {
+    fn from(Room { id, unit_id, name, label, retired_ms, former_names, .. }: &'a Room) -> Self {
+        Self { id, unit_id, name, label, retired_ms: *retired_ms, former_names }
+    }
+}
+
+fn entries_report<'a, T>(kind: &'static str, key: &'static str, entries: &'a [T], names: &Names, lang: Lang) -> Report
+where
+    &'a T: Into<DirectoryEntry<'a>>,
+{
+    let rows: Vec<DirectoryEntry> = entries.iter().map(Into::into).collect();
     let values = rows.iter().map(|entry| {
         object! {
-            id: &str = &entry.id,
-            unit_id: &str = &entry.unit,
+            id: String = ids::format_id(entry.id),
+            unit_id: String = ids::format_id(entry.unit_id),
             name: &str = entry.name,
             label: &str = entry.label,
-            retired_at: Option<String> = retired_at(entry.retired_ms),
+            retired_at: Option<String> = time::rfc3339_if_set(entry.retired_ms),
             former_names: Vec<&str> = former_names(entry.former_names),
         }
     });
-    let mut sorted: Vec<&PractitionerOrRoom<'_>> = rows.iter().collect();
-    sorted.sort_by_cached_key(|entry| {
-        (
-            names.name_or_id(entry.unit_id),
-            entry.retired_ms != 0,
-            natural_sort_key(entry.name),
-            natural_sort_key(entry.label),
-        )
+    let mut sorted = Vec::from_iter(&rows);
+    sorted.sort_by_cached_key(|DirectoryEntry { unit_id, retired_ms, name, label, .. }| {
+        (names.name_or_id(unit_id), *retired_ms != 0, natural_sort_key(name), natural_sort_key(label))
     });
     let table = Table::of(&sorted)
         .left(Phrase("label"), |entry| entry.label)
         .left(Phrase("name"), |entry| display_name(entry.name, entry.retired_ms, lang))
-        .left(Phrase("id"), |entry| &entry.id)
+        .left(Phrase("id"), |entry| ids::format_id(entry.id))
         .wide(Phrase("unit"), |entry| names.name_or_id(entry.unit_id));
-    Report::many(kind, key, values, table).as_of(as_of)
+    Report::many(kind, key, values, table)
 }
 
 #[cfg(test)]
@@ -283,15 +244,8 @@ pub(crate) mod samples {
             room(4, "centro-sala-2"),
             Room { retired_ms: sample_as_of().time_ms, ..room(2, "centro-laser") },
         ];
-        let rows = rooms.iter().map(PractitionerOrRoom::of_room).collect::<Vec<_>>();
-        labelled_entries_report(
-            "room_list",
-            "rooms",
-            Some(&sample_as_of()),
-            &rows,
-            &Names::sample([(1, "Clínica Centro")]),
-            lang,
-        )
+        entries_report("room_list", "rooms", &rooms, &Names::sample([(1, "Clínica Centro")]), lang)
+            .as_of(Some(&sample_as_of()))
     }
 
     #[test]

@@ -14,7 +14,8 @@ use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::Error;
 use plantao_client::images::{OverwritePolicy, ReadError};
 use plantao_net::id::{Id, LabelKind};
-use plantao_proto::public::v1::{self, list_files_request::Of};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::list_files_request::Of;
 use plantao_text::Phrase;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -115,24 +116,15 @@ async fn withdraw_file(args: WithdrawArgs, session: &Session) -> Result<Exit> {
 
 async fn list_files(args: ListArgs, session: &Session) -> Result<Exit> {
     let calls = session.cluster()?;
-    let is_withdrawn_or_removed = args.withdrawn || args.removed;
-    let (of, images) = match &args.patient {
-        Some(patient) => {
-            let patient = ids::resolve_patient(&calls, patient).await?.to_wire();
-            (
-                Of::DocumentsOfPatientId(patient.clone()),
-                is_withdrawn_or_removed.then_some(Of::ImagesOfPatientId(patient)),
-            )
-        }
-        None => {
-            let unit = ids::resolve_unit(&calls, args.unit.as_deref().unwrap_or_default()).await?;
-            (Of::DocumentsOfUnitId(unit.to_wire()), None)
-        }
+    let is_withdrawn = args.withdrawn || args.removed;
+    let of = match &args.patient {
+        Some(patient) => Of::DocumentsOfPatientId(ids::resolve_patient(&calls, patient).await?.to_wire()),
+        None => Of::DocumentsOfUnitId(ids::resolve_unit(&calls, &args.unit.unwrap_or_default()).await?.to_wire()),
     };
-    let (at, mut files) = calls.files(&of, is_withdrawn_or_removed, args.newest_first).await?;
-    if let Some(images) = images {
-        let (_, image_files) = calls.files(&images, is_withdrawn_or_removed, args.newest_first).await?;
-        files.extend(image_files);
+    let (at, mut files) = calls.files(&of, is_withdrawn, args.newest_first).await?;
+    if is_withdrawn && let Of::DocumentsOfPatientId(patient) = of {
+        let (_, images) = calls.files(&Of::ImagesOfPatientId(patient), is_withdrawn, args.newest_first).await?;
+        files.extend(images);
     }
     session.print_list(&view::list_report(session.out.lang, &session.zone, at.as_ref(), &files))
 }
@@ -141,8 +133,7 @@ async fn download_file(args: GetArgs, session: &Session) -> Result<Exit> {
     let id = file_id(&args.document)?;
     let out = args.out.as_path();
     let calls = session.cluster()?;
-    let request =
-        v1::ReadImageRequest { read: Some(calls.read_options()), image_id: id.to_wire(), ..Default::default() };
+    let request = v1::ReadImageRequest { read: calls.read(), image_id: id.to_wire(), ..Default::default() };
     let failure = |error| match error {
         ReadError::Call(Error::NotFound(_)) => {
             Failure::NotFound { what: Phrase("document"), text: args.document.clone() }
@@ -167,14 +158,9 @@ async fn download_file(args: GetArgs, session: &Session) -> Result<Exit> {
     let directory = out.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let replace = if args.force { OverwritePolicy::Always } else { OverwritePolicy::Never };
     let bar = TransferProgress::new(session, 0);
-    let saving = calls.client().save_image(
-        request,
-        directory,
-        |_| name.to_owned(),
-        replace,
-        |bytes| bar.set_file_bytes(0, bytes),
-    );
-    let saved = Box::pin(saving).await;
+    let on_progress = |bytes| bar.set_file_bytes(0, bytes);
+    let saved =
+        Box::pin(calls.client().save_image(request, directory, |_| name.to_owned(), replace, on_progress)).await;
     bar.clear();
     let (_, header) = saved.map_err(failure)?;
     session.print_list(&view::get_report(session.out.lang, out, &header.image.unwrap_or_default()))

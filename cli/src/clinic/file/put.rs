@@ -1,9 +1,11 @@
 //! `plantao file put`. The same command again finds the same document, so it is safe to repeat after any failure.
 
 use super::{file_id, view};
-use crate::clinic::image::{TransferProgress, outbox_request_id, upload_failure};
+use crate::clinic::image::files::{modified_ms, plain_file_metadata};
+use crate::clinic::image::{TransferProgress, check_kind, outbox_request_id, pick_consent, upload_failure};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
+use crate::output::files::read_failure;
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
 use clap::{ArgGroup, Args};
@@ -11,14 +13,13 @@ use plantao_client::images::{
     self, FileSource, IMAGE_BYTES_MAX, ImageSource, KIND_CONSENT_FORM, NewDocument, PutError, PutOptions,
     UploadProgress,
 };
-use plantao_net::id::{Id, LabelKind};
+use plantao_net::id::Id;
 use plantao_proto::public::v1;
 use plantao_text::{Phrase, code};
-use std::fs::{self, File};
-use std::io;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 /// The most distinct files of one owner that can have the same kind, date and size.
 const ID_CANDIDATES_MAX: u32 = 1_000;
@@ -57,19 +58,12 @@ pub(crate) struct DocumentFile {
 
 impl DocumentFile {
     pub(crate) fn open(path: &Path) -> Result<Self> {
-        let unreadable = |source| Failure::ReadFile { path: path.to_owned(), source };
-        let metadata = fs::metadata(path).map_err(unreadable)?;
-        if !metadata.is_file() {
-            // A pipe has no size, and cannot be reread after a lost connection.
-            return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
-        }
+        let metadata = plain_file_metadata(path)?;
         if !(1..=IMAGE_BYTES_MAX).contains(&metadata.len()) {
             return Err(Failure::bad_value("FILE", Phrase("cli-document-from-1-byte")));
         }
-        let source = Arc::new(File::open(path).and_then(FileSource::new).map_err(unreadable)?);
-        let changed = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
-        let changed_ms = changed.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or(0);
-        Ok(Self { path: path.to_owned(), source, changed_ms })
+        let source = Arc::new(File::open(path).and_then(FileSource::new).map_err(read_failure(path))?);
+        Ok(Self { path: path.to_owned(), source, changed_ms: modified_ms(&metadata) })
     }
 
     /// Describes the document for this file. [`store_document`] assigns the id.
@@ -102,12 +96,9 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit> {
         None | Some("outro") => "other",
         Some(kind) => kind,
     };
-    if !(1..=64).contains(&kind.len()) || !kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-        return Err(Failure::bad_value("--kind", Phrase("cli-1-to-64-letters")));
-    }
+    check_kind(kind)?;
     let date_ms = args.date.map(|date| session.zone.parse(&date)).transpose()?;
-    let explicit_id = args.id.as_deref();
-    let explicit_id = explicit_id.map(file_id).transpose()?;
+    let explicit_id = args.id.as_deref().map(file_id).transpose()?;
     let file = DocumentFile::open(&args.path)?;
 
     let calls = session.cluster()?;
@@ -140,8 +131,7 @@ async fn resolve_consent(calls: &ClusterCalls, patient: Id, text: &str) -> Resul
         return Ok(id);
     }
     let (_, consents) = calls.consents(patient).await?;
-    let candidates = consents.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, String::new())));
-    ids::pick_candidate(Phrase("consent"), LabelKind::Consent, text, &candidates.collect::<Vec<_>>())
+    pick_consent(text, &consents)
 }
 
 /// Stores a document, with a progress bar. Without `own_id`, uses the first derived id that is free or holds the same file.
@@ -155,12 +145,7 @@ pub(crate) async fn store_document(
     let calls = session.cluster()?;
     // With the digest in its intent, an upload that was interrupted cannot be continued with another file.
     let sha256 = images::digest(&file.source).await.map_err(|error| upload_failure(&file.path, error.into()))?;
-    let options = PutOptions {
-        stall_timeout: timeout,
-        sha256: Some(sha256),
-        is_already_stored: false,
-        document: Default::default(),
-    };
+    let options = PutOptions { stall_timeout: timeout, sha256: Some(sha256), ..PutOptions::default() };
     let bar = TransferProgress::new(session, file.source.bytes());
     let is_taken = |error: &PutError| error.code().is_some_and(|code| CODES_OF_TAKEN_ID.contains(&code));
     let mut nth = 0;

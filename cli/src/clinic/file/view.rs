@@ -2,10 +2,9 @@
 
 use crate::clinic::image::{outbox_request_id, status_name};
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone, or_dash};
 use crate::session::ids;
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use plantao_client::images::is_new_image;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_size, say};
@@ -40,41 +39,26 @@ fn to_json(file: &File) -> Object {
 }
 
 pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, files: &[File]) -> Report {
-    let mut columns = vec![
-        Column::left(Phrase("at")),
-        Column::left(Phrase("kind")),
-        Column::left(Phrase("name")),
-        Column::number(Phrase("size")),
-        Column::number(Phrase("copies")),
-        Column::left(Phrase("consent")).only_if_wide(),
-        Column::left(Phrase("id")),
-    ];
+    let rows =
+        files.iter().map(|file| (file.stored.clone().unwrap_or_default(), file.withdrawal.clone().unwrap_or_default()));
+    let rows = Vec::from_iter(rows);
+    let mut table = Table::of(&rows)
+        .left(Phrase("at"), |(stored, _)| zone.format_minute(stored.taken_ms, lang))
+        .left(Phrase("kind"), |(stored, _)| say!(lang, "audit-key", key = stored.kind))
+        .left(Phrase("name"), |(stored, _)| &stored.name)
+        .number(Phrase("size"), |(stored, _)| format_size(lang, stored.bytes))
+        .number(Phrase("copies"), |(stored, _)| {
+            Cell::new(stored.copies.to_string(), if stored.provisional { Tone::Provisional } else { Tone::Plain })
+        })
+        .wide(Phrase("consent"), |(stored, _)| ids::format_id(&stored.consent_id))
+        .left(Phrase("id"), |(stored, _)| ids::format_id(&stored.id));
     if files.iter().any(|file| file.withdrawal.is_some()) {
-        columns.extend([Phrase("withdrawn"), Phrase("reason"), Phrase("restorable-until")].map(Column::left));
+        let time = |ms| or_dash((ms != 0).then(|| zone.format_minute(ms, lang)));
+        table = table
+            .left(Phrase("withdrawn"), |(_, withdrawal)| zone.format_minute(withdrawal.at_ms, lang))
+            .left(Phrase("reason"), |(_, withdrawal)| &withdrawal.reason)
+            .left(Phrase("restorable-until"), |(_, withdrawal)| time(withdrawal.restorable_until_ms));
     }
-    let row = |file: &File| {
-        let stored = file.stored.clone().unwrap_or_default();
-        let mut cells: Vec<Cell> = vec![
-            zone.format_minute(stored.taken_ms, lang).into(),
-            say!(lang, "audit-key", key = stored.kind).into(),
-            stored.name.as_str().into(),
-            format_size(lang, stored.bytes).into(),
-            Cell {
-                text: stored.copies.to_string(),
-                tone: if stored.provisional { Tone::Provisional } else { Tone::Plain },
-            },
-            ids::format_id(&stored.consent_id).into(),
-            ids::format_id(&stored.id).into(),
-        ];
-        if let Some(withdrawal) = &file.withdrawal {
-            let until = withdrawal.restorable_until_ms;
-            let until = if until == 0 { "–".to_owned() } else { zone.format_minute(until, lang) };
-            cells
-                .extend([zone.format_minute(withdrawal.at_ms, lang), withdrawal.reason.clone(), until].map(Cell::from));
-        }
-        cells
-    };
-    let table = Table::new(columns, files.iter().map(row).collect());
     Report::many("file_list", "files", files.iter().map(to_json), table).as_of(as_of)
 }
 

@@ -1,6 +1,7 @@
 //! Selects the files of a command: the files that it names, and all images below the directories that it names.
 
 use crate::failure::{Failure, Result};
+use crate::output::files::read_failure;
 use plantao_client::images::{HEAD_BYTES, detect};
 use plantao_import_read::{Moment, PatientRef};
 use plantao_proto::public::v1::MediaType;
@@ -58,10 +59,6 @@ pub(super) fn select_files(paths: &[PathBuf]) -> Result<FileSelection> {
     Ok(selection)
 }
 
-fn read_failure(path: &Path) -> impl FnOnce(io::Error) -> Failure {
-    move |source| Failure::ReadFile { path: path.to_owned(), source }
-}
-
 fn is_dicom_index(path: &Path) -> bool {
     path.file_name().is_some_and(|name| name.eq_ignore_ascii_case("DICOMDIR"))
 }
@@ -96,15 +93,20 @@ fn collect_directory_images(directory: &Path, depth: usize, selection: &mut File
     Ok(())
 }
 
-fn inspect_file(path: &Path) -> Result<InputFile> {
+/// Refuses all but a plain file. A pipe has no size, and cannot be reread after a lost connection.
+pub(in crate::clinic) fn plain_file_metadata(path: &Path) -> Result<fs::Metadata> {
     let metadata = fs::metadata(path).map_err(read_failure(path))?;
-    if !metadata.is_file() {
-        // A pipe has no size, and cannot be reread after a lost connection.
-        return Err(read_failure(path)(io::Error::new(
-            io::ErrorKind::InvalidInput,
-            Phrase("cli-not-plain-file").local(),
-        )));
-    }
+    let refusal = io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local());
+    if metadata.is_file() { Ok(metadata) } else { Err(read_failure(path)(refusal)) }
+}
+
+pub(in crate::clinic) fn modified_ms(metadata: &fs::Metadata) -> i64 {
+    let modified = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+    modified.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or(0)
+}
+
+fn inspect_file(path: &Path) -> Result<InputFile> {
+    let metadata = plain_file_metadata(path)?;
     let mut head = Vec::new();
     let reading = File::open(path).and_then(|file| file.take(HEAD_BYTES as u64).read_to_end(&mut head));
     reading.map_err(read_failure(path))?;
@@ -116,17 +118,9 @@ fn inspect_file(path: &Path) -> Result<InputFile> {
         _ => plantao_import_read::read_image_file(&name, File::open(path).map_err(read_failure(path))?).ok(),
     };
     let (taken_at, header) = content.map(|content| (content.taken, content.patient)).unwrap_or_default();
-    let modified = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
-    let modified_ms = modified.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or(0);
-    Ok(InputFile {
-        path: path.to_owned(),
-        bytes: metadata.len(),
-        modified_ms,
-        taken_at,
-        header,
-        media_type,
-        is_in_folder: false,
-    })
+    let bytes = metadata.len();
+    let modified_ms = modified_ms(&metadata);
+    Ok(InputFile { path: path.to_owned(), bytes, modified_ms, taken_at, header, media_type, is_in_folder: false })
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //! `--keep-names`, and is then encrypted.
 
 mod dicom_headers;
-mod files;
+pub(super) mod files;
 mod series;
 pub(crate) mod view;
 
@@ -16,7 +16,7 @@ use crate::{input, time};
 use clap::{Args, Subcommand};
 use files::{FileSelection, InputFile, select_files};
 use futures_util::StreamExt;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use plantao_client::images::{
     self, FileSource, NewImage, OverwritePolicy, PutError, PutOptions, ReadError, UploadProgress, first_upload_id,
 };
@@ -109,19 +109,13 @@ pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit
             let cluster = session.cluster()?;
             let patient = ids::resolve_patient(&cluster, &args.patient).await?;
             let (at, images) = cluster.images(patient, args.newest_first).await?;
-            session.print_list(&view::list_report(
-                session.out.lang,
-                &session.zone,
-                at.as_ref(),
-                time::now_ms(),
-                &images,
-            ))
+            let report = view::list_report(session.out.lang, &session.zone, at.as_ref(), time::now_ms(), &images);
+            session.print_list(&report)
         }
         ImageCommand::Show { image } => {
             let cluster = session.cluster()?;
             let (at, image) = cluster.image(parse_image_id(&image)?).await?;
-            let names = Names::load_directory(session, &cluster).await;
-            let names = names.with_patients(session, &cluster, std::iter::once(&*image.patient_id)).await;
+            let names = Names::load(session, &cluster, [&*image.patient_id]).await;
             let shown = view::ImageFormatter { lang: session.out.lang, zone: &session.zone, now_ms: time::now_ms() };
             session.print_list(&view::image_report(&shown, at.as_ref(), &image, &names))
         }
@@ -135,6 +129,17 @@ pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit
 
 fn parse_image_id(text: &str) -> Result<Id> {
     ids::parse_id(Phrase("image"), LabelKind::Image, text)
+}
+
+/// Validates the `--kind` of an image or a document.
+pub(super) fn check_kind(kind: &str) -> Result<()> {
+    let is_valid = (1..=64).contains(&kind.len()) && kind.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    if is_valid { Ok(()) } else { Err(Failure::bad_value("--kind", Phrase("cli-1-to-64-letters"))) }
+}
+
+pub(super) fn pick_consent(text: &str, consents: &[v1::Consent]) -> Result<Id> {
+    let candidates = consents.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, String::new())));
+    ids::pick_candidate(Phrase("consent"), LabelKind::Consent, text, &candidates.collect::<Vec<_>>())
 }
 
 /// Parses `FIRST-LAST` or `FIRST-` into offset and length. A length of 0 means up to the end.
@@ -161,9 +166,7 @@ pub(super) struct TransferProgress {
 
 impl TransferProgress {
     pub(crate) fn new(session: &Session, bytes: u64) -> Self {
-        let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(bytes) };
-        let template = "{msg:16} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta}";
-        bar.set_style(ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar()));
+        let bar = session.out.progress_bar(bytes, "{msg:16} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta}");
         Self { bar, by_file: Mutex::default() }
     }
 
@@ -206,10 +209,7 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit> {
     let id = args.id.as_deref().map(parse_image_id).transpose()?;
     let remarks = args.remarks.map(|text| if text == "-" { input::read_stdin(REMARKS_BYTES_MAX) } else { Ok(text) });
     let remarks = remarks.transpose()?.unwrap_or_default();
-    let kind_fits = (1..=64).contains(&args.kind.len()) && args.kind.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    if !kind_fits {
-        return Err(Failure::bad_value("--kind", Phrase("cli-1-to-64-letters")));
-    }
+    check_kind(&args.kind)?;
     let selection = select_files(&args.paths)?;
     dicom_headers::check_one_patient(&selection)?;
     let FileSelection { files, skipped, indexes } = selection;
@@ -219,9 +219,7 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit> {
     let calls = session.cluster()?;
     let patient = ids::resolve_patient(&calls, &args.patient).await?;
     let (_, consents) = calls.consents(patient).await?;
-    let candidates = consents.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, String::new())));
-    let consent =
-        ids::pick_candidate(Phrase("consent"), LabelKind::Consent, &args.consent, &candidates.collect::<Vec<_>>())?;
+    let consent = pick_consent(&args.consent, &consents)?;
     let unit = match &args.unit {
         Some(unit) => ids::resolve_unit(&calls, unit).await?,
         // Without `--unit`, the image gets the unit of its consent.
@@ -259,7 +257,8 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit> {
     let (common, bar) = (&common, &bar);
     let uploads = files.iter().zip(&images).enumerate().map(|(nth, (file, image))| async move {
         let done = upload_image(cluster, common, file, image, |progress| bar.show(session, nth, &progress));
-        (nth, Box::pin(done).await)
+        let result = Box::pin(done).await;
+        (nth, UploadResult { file: file.path.clone(), id: image.image_id, bytes: file.bytes, result })
     });
     // Collected first: a stream over a closure that borrows would not be `Send`.
     let uploads: Vec<_> = uploads.collect();
@@ -267,17 +266,7 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit> {
         futures_util::stream::iter(uploads).buffer_unordered(usize::from(args.at_once)).collect().await;
     bar.clear();
     finished_uploads.sort_by_key(|(nth, _)| *nth);
-    let puts: Vec<UploadResult> = files
-        .iter()
-        .zip(&images)
-        .zip(finished_uploads)
-        .map(|((file, image), (_, result))| UploadResult {
-            file: file.path.clone(),
-            id: image.image_id,
-            bytes: file.bytes,
-            result,
-        })
-        .collect();
+    let puts = finished_uploads.into_iter().map(|(_, put)| put).collect();
     report_uploads(puts, &skipped, started.elapsed(), session)
 }
 
@@ -294,13 +283,8 @@ async fn check_dicom_patient(calls: &ClusterCalls, patient: Id, files: &[InputFi
     Ok(())
 }
 
-fn report_uploads(
-    mut puts: Vec<UploadResult>,
-    skipped: &[PathBuf],
-    elapsed: Duration,
-    session: &Session,
-) -> Result<Exit> {
-    let totals = UploadTotals::new(&puts, skipped, elapsed);
+fn report_uploads(mut puts: Vec<UploadResult>, skipped: &[PathBuf], took: Duration, session: &Session) -> Result<Exit> {
+    let totals = UploadTotals::new(&puts, skipped, took);
     session.out.print_report(&view::put_report(session.out.lang, time::now_ms(), &puts, &totals))?;
     for path in skipped {
         session.note(text!("cli-no-image", path = path.display().to_string()));
@@ -324,11 +308,8 @@ fn report_uploads(
     for put in &puts {
         if let Err(error) = &put.result {
             let code = error.code().map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
-            session.out.print_note(&Text::from_display(&format_args!(
-                "▲ {}: {error}{code} → {}",
-                put.file.display(),
-                error.help()
-            )));
+            let line = format_args!("▲ {}: {error}{code} → {}", put.file.display(), error.help());
+            session.note(Text::from_display(&line));
         }
     }
     Ok(Exit::Partial)
@@ -385,7 +366,7 @@ async fn download_images(args: GetArgs, session: &Session) -> Result<Exit> {
     let (offset, length) = args.range.unwrap_or_default();
     let variant = if args.thumbnail { v1::ImageVariant::Thumbnail } else { v1::ImageVariant::Original };
     let request = |id: Id| v1::ReadImageRequest {
-        read: Some(calls.read_options()),
+        read: calls.read(),
         image_id: id.to_wire(),
         variant: variant.into(),
         offset,

@@ -2,13 +2,11 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::json::report_as_of_fields;
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::ids;
 use crate::session::names::Names;
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use plantao_client::images::{PutError, is_new_image, mime_type, provisional_request_id};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_size, say};
@@ -98,7 +96,7 @@ fn with_restriction_footnote<'a>(mut table: Table, lang: Lang, mut images: impl 
 fn kind_cell(image: &Image, lang: Lang) -> Cell {
     let kind = say!(lang, "audit-key", key = image.kind);
     if is_for_treatment_only(image) {
-        return Cell { text: format!("{kind} · {}", say!(lang, "image-without-consent")), tone: Tone::Warn };
+        return Cell::new(format!("{kind} · {}", say!(lang, "image-without-consent")), Tone::Warn);
     }
     kind.into()
 }
@@ -261,40 +259,29 @@ fn upload_json(put: &UploadResult) -> Object {
 }
 
 pub(super) fn put_report(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &UploadTotals) -> Report {
-    let row = |put: &UploadResult| {
-        let (outcome, state, copies) = match &put.result {
-            Ok(committed) => {
-                let image = committed.image.clone().unwrap_or_default();
-                let word = match is_new_image(committed) {
-                    _ if image.provisional => Phrase("outbox-provisional"),
-                    true => Phrase("stored"),
-                    false => Phrase("already-so"),
-                };
-                (lang.localize(word).into(), status_cell(&image, now_ms, lang), image.copies.to_string())
+    let image = |put: &UploadResult| put.result.as_ref().ok().map(|done| done.image.clone().unwrap_or_default());
+    let mut table = Table::of(puts)
+        .left(Phrase("file"), |put| put.file.display().to_string())
+        .left(Phrase("outcome"), |put| match &put.result {
+            Err(_) => Cell::phrase(lang, Phrase("not-stored"), Tone::Bad),
+            _ if image(put).is_some_and(|image| image.provisional) => {
+                lang.localize(Phrase("outbox-provisional")).into()
             }
-            Err(PutError::Waiting { .. }) => {
-                let failed = Cell::phrase(lang, Phrase("not-stored"), Tone::Bad);
-                (failed, lang.localize(Phrase("awaits-site")).into(), String::new())
-            }
-            Err(error) => {
-                let failed = Cell::phrase(lang, Phrase("not-stored"), Tone::Bad);
-                (failed, error.code().map(|code| format!("PLT-{code:04}")).unwrap_or_default().into(), String::new())
-            }
-        };
-        let mut cells = vec![
-            put.file.display().to_string().into(),
-            outcome,
-            state,
-            copies.into(),
-            format_size(lang, put.bytes).into(),
-            put.id.to_string().into(),
-        ];
-        if totals.provisional > 0 {
-            let request = put.result.as_ref().ok().and_then(outbox_request_id);
-            cells.push(request.map(|id| id.to_string()).unwrap_or_default().into());
-        }
-        cells
-    };
+            Ok(committed) if is_new_image(committed) => lang.localize(Phrase("stored")).into(),
+            Ok(_) => lang.localize(Phrase("already-so")).into(),
+        })
+        .left(Phrase("state"), |put| match &put.result {
+            Ok(_) => status_cell(&image(put).unwrap_or_default(), now_ms, lang),
+            Err(PutError::Waiting { .. }) => lang.localize(Phrase("awaits-site")).into(),
+            Err(error) => error.code().map(|code| format!("PLT-{code:04}")).unwrap_or_default().into(),
+        })
+        .wide_number(Phrase("copies"), |put| image(put).map(|image| image.copies.to_string()).unwrap_or_default())
+        .number(Phrase("size"), |put| format_size(lang, put.bytes))
+        .left(Phrase("id"), |put| put.id.to_string());
+    if totals.provisional > 0 {
+        let request = |put: &UploadResult| outbox_request_id(put.result.as_ref().ok()?);
+        table = table.left(Phrase("request"), |put| request(put).map(|id| id.to_string()).unwrap_or_default());
+    }
     let head = object! {
         stored: u64 = totals.put,
         unchanged: u64 = totals.unchanged,
@@ -305,16 +292,6 @@ pub(super) fn put_report(lang: Lang, now_ms: i64, puts: &[UploadResult], totals:
         elapsed_ms: u64 = millis(totals.elapsed),
         bytes_per_second: u64 = totals.bytes_per_second(),
     };
-    let mut columns = vec![
-        Column::left(Phrase("file")),
-        Column::left(Phrase("outcome")),
-        Column::left(Phrase("state")),
-        Column::number(Phrase("copies")).only_if_wide(),
-        Column::number(Phrase("size")),
-        Column::left(Phrase("id")),
-    ];
-    columns.extend((totals.provisional > 0).then_some(Column::left(Phrase("request"))));
-    let table = Table::new(columns, puts.iter().map(row).collect());
     Report::many("image_put", "images", puts.iter().map(upload_json), table).with_head(head)
 }
 
@@ -341,8 +318,6 @@ pub(super) fn get_report(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Re
 }
 
 pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> Report {
-    let count =
-        |number: u32, tone: Tone| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } };
     let item = |copy: &ImageCopy| {
         object! {
             node_id: u64 = copy.node_id,
@@ -362,9 +337,9 @@ pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageRespons
     let head = object! {
         image: Object = to_json(&image, now_ms),
         whole: bool = answer.whole,
-        ..report_as_of_fields(answer.as_of.as_ref()),
     };
-    let mut table: Table = Table::of(&answer.copies)
+    let verdict = if answer.whole { say!(lang, "cli-image-whole") } else { say!(lang, "cli-image-not-whole") };
+    let table = Table::of(&answer.copies)
         .left(Phrase("site"), |copy| format!("{} ({})", copy.site, copy.node_id))
         .wide(Phrase("country"), |copy| &copy.country)
         .left(Phrase("medium"), |copy| &copy.medium)
@@ -373,12 +348,12 @@ pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageRespons
         .wide(Phrase("receipt"), |copy| Cell::yes_or_no(lang, copy.receipt))
         .number(Phrase("chunks"), |copy| copy.chunks.to_string())
         .number(Phrase("proven"), |copy| copy.good.to_string())
-        .number(Phrase("damaged"), |copy| count(copy.bad, Tone::Bad))
-        .number(Phrase("not-asked"), |copy| count(copy.unknown, Tone::Warn))
-        .into();
-    let say = if answer.whole { text!("cli-image-whole") } else { text!("cli-image-not-whole") };
-    table.footer.push(lang.say(&say));
-    Report::many("image_verify", "copies", answer.copies.iter().map(item), table).with_head(head)
+        .number(Phrase("damaged"), |copy| Cell::count(copy.bad.into(), Tone::Bad))
+        .number(Phrase("not-asked"), |copy| Cell::count(copy.unknown.into(), Tone::Warn))
+        .with_footer([verdict]);
+    Report::many("image_verify", "copies", answer.copies.iter().map(item), table)
+        .with_head(head)
+        .as_of(answer.as_of.as_ref())
 }
 
 /// Returns the exit code or the failure of `image verify`.

@@ -2,65 +2,43 @@
 
 use super::args::FileArgs;
 use crate::failure::Failure;
+use itertools::Itertools;
 use plantao_import::ImportError;
 use plantao_import_read::{CorrectionsError, CorrectionsFault};
 use plantao_messages::{Lang, say};
 use plantao_text::code;
 use std::path::Path;
 
-/// A reason why an import cannot start, found by the CLI or by the importer.
-pub(super) enum ImportObstacle {
-    NoInput,
-    TooManyFiles,
-    UnknownUnit,
-    NoRightToEncaixe,
-    RefusedInsideInput,
-    UnusedCorrections,
-    Corrections(CorrectionsFault),
-}
-
-impl ImportObstacle {
-    /// Converts the obstacle into a failure. `detail` is in the user's language, and may be empty.
-    pub(super) fn into_failure(self, detail: impl ToString) -> Failure {
-        let code = match self {
-            Self::NoInput => code::NOTHING_TO_IMPORT,
-            Self::TooManyFiles => code::TOO_MANY_FILES,
-            Self::UnknownUnit => code::NO_SUCH_UNIT,
-            Self::NoRightToEncaixe => code::MAY_NOT_OVERBOOK,
-            Self::RefusedInsideInput => code::REFUSED_ROWS_INSIDE,
-            Self::UnusedCorrections => code::COLUMNS_UNKNOWN_TABLE,
-            Self::Corrections(CorrectionsFault::Syntax) => code::COLUMNS_NOT_TOML,
-            Self::Corrections(CorrectionsFault::UnknownKind) => code::COLUMNS_UNKNOWN_MEANING,
-            Self::Corrections(CorrectionsFault::UnknownMeaning) => code::COLUMNS_TWICE,
-            Self::Corrections(CorrectionsFault::UnknownKey) => code::COLUMNS_UNKNOWN_KEY,
-            Self::Corrections(CorrectionsFault::UnknownStatus) => code::COLUMNS_UNKNOWN_STATUS,
-            Self::Corrections(CorrectionsFault::BadDateOrder) => code::COLUMNS_UNKNOWN_ORDER,
-            Self::Corrections(CorrectionsFault::BadDuration) => code::COLUMNS_BAD_DURATION,
-        };
-        Failure::ImportNotStarted { code, detail: detail.to_string() }
-    }
+/// Returns the failure of an import that cannot start. `detail` is in the user's language, and may be empty.
+pub(super) fn not_started(code: u32, detail: impl ToString) -> Failure {
+    Failure::ImportNotStarted { code, detail: detail.to_string() }
 }
 
 pub(super) fn import_failure(error: ImportError, args: &FileArgs, lang: Lang) -> Failure {
     match error {
         ImportError::Directory { path, source } => Failure::ReadFile { path, source },
         ImportError::NothingThere { .. } => {
-            let paths: Vec<String> = args.paths.iter().map(|path| path.display().to_string()).collect();
-            ImportObstacle::NoInput.into_failure(paths.join(", "))
+            not_started(code::NOTHING_TO_IMPORT, args.paths.iter().map(|path| path.display()).join(", "))
         }
-        ImportError::TooManyFiles { max } => {
-            ImportObstacle::TooManyFiles.into_failure(say!(lang, "import-at-most", max))
-        }
-        ImportError::UnknownUnit { known } if known.is_empty() => ImportObstacle::UnknownUnit.into_failure(""),
+        ImportError::TooManyFiles { max } => not_started(code::TOO_MANY_FILES, say!(lang, "import-at-most", max)),
+        ImportError::UnknownUnit { known } if known.is_empty() => not_started(code::NO_SUCH_UNIT, ""),
         ImportError::UnknownUnit { known } => {
-            let unit = args.unit.as_deref().unwrap_or_default();
-            ImportObstacle::UnknownUnit
-                .into_failure(format!("“{unit}” ({})", say!(lang, "import-known-units", names = known.join(", "))))
+            let known = say!(lang, "import-known-units", names = known.join(", "));
+            not_started(code::NO_SUCH_UNIT, format!("“{}” ({known})", args.unit.as_deref().unwrap_or_default()))
         }
-        ImportError::NoRightToEncaixe => ImportObstacle::NoRightToEncaixe.into_failure(""),
+        ImportError::NoRightToEncaixe => not_started(code::MAY_NOT_OVERBOOK, ""),
     }
 }
 
 pub(super) fn corrections_failure(error: &CorrectionsError, path: &Path) -> Failure {
-    ImportObstacle::Corrections(error.fault).into_failure(format!("{}:{}", path.display(), error.line))
+    let code = match error.fault {
+        CorrectionsFault::Syntax => code::COLUMNS_NOT_TOML,
+        CorrectionsFault::UnknownKind => code::COLUMNS_UNKNOWN_MEANING,
+        CorrectionsFault::UnknownMeaning => code::COLUMNS_TWICE,
+        CorrectionsFault::UnknownKey => code::COLUMNS_UNKNOWN_KEY,
+        CorrectionsFault::UnknownStatus => code::COLUMNS_UNKNOWN_STATUS,
+        CorrectionsFault::BadDateOrder => code::COLUMNS_UNKNOWN_ORDER,
+        CorrectionsFault::BadDuration => code::COLUMNS_BAD_DURATION,
+    };
+    not_started(code, format!("{}:{}", path.display(), error.line))
 }

@@ -2,7 +2,7 @@
 
 use crate::failure::Result;
 use crate::output::escape::sanitize;
-use crate::output::{Column, Style, Table};
+use crate::output::{Style, Table};
 use crate::session::Session;
 use crate::{input, time};
 use plantao_import::{HeldPatient, ImportReport, PatientDecision, PersonDetails};
@@ -18,10 +18,7 @@ enum PatientMatchAnswer {
 }
 
 /// Returns the decisions by key. Empty if there is nobody to ask, or nothing to decide.
-pub(super) fn ask_about_held_patients(
-    report: &ImportReport,
-    session: &Session,
-) -> Result<BTreeMap<String, PatientDecision>> {
+pub(super) fn ask_about_held(report: &ImportReport, session: &Session) -> Result<BTreeMap<String, PatientDecision>> {
     let out = &session.out;
     let mut decisions = BTreeMap::new();
     // A program that reads JSON expects one document, and a dry run could keep no decision.
@@ -64,10 +61,13 @@ fn comparison_table(patient: &HeldPatient, lang: Lang) -> String {
         [person.name.clone(), birth_date, person.cpf.clone(), person.phones.join(", ")]
     };
     let sides = values(&patient.in_source).into_iter().zip(values(&patient.in_cluster));
-    let fields = [Phrase("name"), Phrase("birth-date"), Phrase("cpf"), Phrase("phones")].into_iter().zip(sides);
-    let rows = fields.map(|(word, (ours, theirs))| vec![lang.localize(word).into(), ours.into(), theirs.into()]);
-    let columns = [Phrase("what"), Phrase("import-in-file"), Phrase("live")].map(Column::left);
-    Table::new(columns.to_vec(), rows.collect()).render_narrow(lang, Style { framed: false, coloured: false })
+    let rows =
+        Vec::from_iter([Phrase("name"), Phrase("birth-date"), Phrase("cpf"), Phrase("phones")].iter().zip(sides));
+    let table = Table::of(&rows)
+        .left(Phrase("what"), |(word, _)| lang.localize(**word))
+        .left(Phrase("import-in-file"), |(_, (ours, _))| ours)
+        .left(Phrase("live"), |(_, (_, theirs))| theirs);
+    Table::from(table).render_narrow(lang, Style { framed: false, coloured: false })
 }
 
 #[cfg(test)]

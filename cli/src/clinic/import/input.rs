@@ -1,7 +1,7 @@
 //! Opens the files of an import, with the corrections of their columns.
 
 use super::args::FileArgs;
-use super::failures::{self, ImportObstacle};
+use super::failures;
 use super::progress::ProgressMeter;
 use crate::failure::{Failure, Result};
 use crate::session::Session;
@@ -29,7 +29,7 @@ pub(super) async fn open_export(args: &FileArgs, corrections: &Corrections, sess
     let export = opened.map_err(|error| failures::import_failure(error.into(), args, session.out.lang))?;
     let unused = corrections.unused_corrections(export.outlines());
     if !unused.is_empty() {
-        return Err(ImportObstacle::UnusedCorrections.into_failure(unused.join(", ")));
+        return Err(failures::not_started(plantao_text::code::COLUMNS_UNKNOWN_TABLE, unused.join(", ")));
     }
     Ok(Arc::new(export))
 }

@@ -3,12 +3,10 @@
 use super::args::FileArgs;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_span, say};
 use plantao_net::id::Id;
@@ -32,7 +30,7 @@ pub(super) async fn run(limit: u32, session: &Session) -> Result<Exit> {
 /// Returns the newest `limit` imports as one response, whose page token is empty if there are no more.
 pub(super) async fn fetch_imports(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse> {
     let page = |size: u32, token| async move {
-        let request = ListImportsRequest { read: Some(calls.read_options()), page: Some(Page { size, token }) };
+        let request = ListImportsRequest { read: calls.read(), page: Some(Page { size, token }) };
         calls.client().list_imports(request).await
     };
     let mut response = page(limit.min(PAGE_ITEMS), Default::default()).await?;
@@ -53,7 +51,7 @@ pub(super) async fn stop_expecting_source(args: &FileArgs, session: &Session) ->
     let calls = session.cluster_without_provisional()?;
     let lang = session.out.lang;
     let source = args.source.clone().unwrap_or_default();
-    let query = GetSourceRequest { read: Some(calls.read_options()), name: source.clone(), ..Default::default() };
+    let query = GetSourceRequest { read: calls.read(), name: source.clone(), ..Default::default() };
     let has_shortfall = calls.client().get_source(query).await.is_ok_and(|it| {
         it.shortfall.unwrap_or_default() != Shortfall::default()
             || it.open_titles.iter().any(|title| title == OPEN_QUESTIONS)
@@ -93,7 +91,6 @@ pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImports
     let head = object! {
         has_more: bool = has_more,
         sources: Vec<Object> = response.sources.iter().map(source_json).collect(),
-        ..report_as_of_fields(response.as_of.as_ref()),
     };
     let table = Table::of(&response.imports)
         .left(Phrase("id"), |import| ids::format_id(&import.id))
@@ -112,7 +109,9 @@ pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImports
         })
         .wide(Phrase("author"), |import| &import.author_name)
         .with_footer(footer);
-    Report::many("import_list", "imports", response.imports.iter().map(import_json), table).with_head(head)
+    Report::many("import_list", "imports", response.imports.iter().map(import_json), table)
+        .with_head(head)
+        .as_of(response.as_of.as_ref())
 }
 
 pub(super) fn source_name(name: &str, lang: Lang) -> String {

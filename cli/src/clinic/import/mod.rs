@@ -29,6 +29,7 @@ use crate::failure::{Failure, Result};
 use crate::session::Session;
 use args::{FileArgs, ImportCommand};
 use command_line::CommandLine;
+use explanation::ImportExplanation;
 use plantao_fhir::zone::SourceZone;
 use plantao_import::{ImportReport, Importer};
 use plantao_messages::say;
@@ -73,7 +74,7 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit> {
     let refused =
         args.refused.as_deref().map(|path| refused_rows::RefusedRowsFolder::prepare(path, &args.paths)).transpose()?;
     let lang = session.out.lang;
-    let command_line = CommandLine::current();
+    let command_line = &CommandLine::current();
     loop {
         let meter = ProgressMeter::for_import(session);
         let importer = Importer::new(calls.client()).with_options(options.clone());
@@ -101,19 +102,13 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit> {
             None if !report.refused_rows.is_empty() => vec![say!(lang, "import-how-to-get-refused")],
             Some(Err(_)) | None => Vec::new(),
         };
-        let outcome = explanation::ImportExplanation {
-            report: &report,
-            proofs: &proofs,
-            refused: &lines,
-            command_line: &command_line,
-            lang,
-        };
-        outcome.lines().iter().for_each(|line| session.out.print_translated_note(line));
+        let explanation = ImportExplanation { report: &report, proofs: &proofs, refused: &lines, command_line, lang };
+        explanation.lines().iter().for_each(|line| session.out.print_translated_note(line));
         if let Some(failure) = proof_failure.or(written.and_then(Result::err)) {
             return Err(failure);
         }
 
-        let decisions = held_patients::ask_about_held_patients(&report, session)?;
+        let decisions = held_patients::ask_about_held(&report, session)?;
         if decisions.is_empty() {
             return proofs.exit_code(&report);
         }

@@ -72,10 +72,8 @@ impl ProgressMeter {
             let step = self.bar.prefix();
             let percent = done.saturating_mul(100) / total.max(1);
             let left = format_span(millis(self.bar.eta()));
-            self.out.print_translated_note(&format!(
-                "{step}: {percent}% · {} {left}",
-                say!(self.out.lang, "import-time-left")
-            ));
+            let time_left = say!(self.out.lang, "import-time-left");
+            self.out.print_translated_note(&format!("{step}: {percent}% · {time_left} {left}"));
         }
     }
 }

@@ -3,7 +3,7 @@
 //! Staff correct these files in place, so a later run may remove only unmodified files. A hidden file records the name, size and
 //! time of each file that was written. If any other file has the same name, the new file gets a number.
 
-use super::failures::ImportObstacle;
+use super::failures::not_started;
 use super::words::issue_to_problem;
 use crate::failure::{Failure, Result};
 use crate::output::escape::sanitize;
@@ -11,7 +11,7 @@ use plantao_import::{ImportReport, Issue, IssueKind, RefusedRow};
 use plantao_import_read::{Export, ExportPosition};
 use plantao_messages::import::{Frontend, ImportProblem};
 use plantao_messages::{Lang, say};
-use plantao_text::Text;
+use plantao_text::{Text, code};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -42,7 +42,7 @@ impl RefusedRowsFolder {
         let absolute = std::path::absolute(path).map_err(cannot_write)?;
         let nearest = absolute.ancestors().find_map(|ancestor| ancestor.canonicalize().ok());
         if nearest.is_some_and(|nearest| inputs.iter().any(|input| nearest.starts_with(input))) {
-            return Err(ImportObstacle::RefusedInsideInput.into_failure(path.display()));
+            return Err(not_started(code::REFUSED_ROWS_INSIDE, path.display()));
         }
         fs::DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(cannot_write)?;
         Ok(Self { path: path.to_owned(), inputs })
@@ -173,11 +173,7 @@ impl<'a> RefusalReasons<'a> {
     }
 
     fn reason_sentence(&self, row: &RefusedRow) -> String {
-        format!(
-            "{}: {}",
-            ImportProblem { column: None, ..self.problem(row) }.location(STAFF_MEDIUM),
-            self.reason_cell(row)
-        )
+        locate_reason(self.problem(row), self.reason_cell(row))
     }
 
     fn unread_file_reasons(&self) -> Vec<String> {
@@ -188,16 +184,13 @@ impl<'a> RefusalReasons<'a> {
             Some(issue) => issue_to_problem(issue),
             None => ImportProblem { file: &file.file, code: file.code, ..ImportProblem::default() },
         });
-        problems
-            .map(|it| {
-                format!(
-                    "{}: {}",
-                    ImportProblem { column: None, ..it.clone() }.location(STAFF_MEDIUM),
-                    it.reason(STAFF_MEDIUM)
-                )
-            })
-            .collect()
+        problems.map(|problem| locate_reason(problem.clone(), problem.reason(STAFF_MEDIUM))).collect()
     }
+}
+
+/// Puts the file and the line of a problem before its reason.
+fn locate_reason(problem: ImportProblem<'_>, reason: String) -> String {
+    format!("{}: {reason}", ImportProblem { column: None, ..problem }.location(STAFF_MEDIUM))
 }
 
 #[cfg(test)]

@@ -6,15 +6,17 @@ use super::list::{self, IMPORTS_MAX};
 use super::progress::ProgressMeter;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::{Session, ids};
 use crate::time::Zone;
+use itertools::Itertools;
 use plantao_import::{UndoMode, undo_import};
 use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::{Import, UndoCount, UndoStep};
 use plantao_text::{Phrase, text};
+use std::cmp::Reverse;
 
 const IDS_SHOWN: usize = 3;
 const CHANGING_STEPS: [UndoStep; 2] = [UndoStep::Withdrawn, UndoStep::Restored];
@@ -40,11 +42,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit> {
         if !planned.is_empty() || out.format.is_json() {
             out.print_report(&plan)?;
         }
-        out.print_translated_note(&if changing == 0 {
-            say!(lang, "import-nothing-to-undo")
-        } else {
-            say!(lang, "import-dry-run")
-        });
+        session.note(if changing == 0 { text!("import-nothing-to-undo") } else { text!("import-dry-run") });
         return Ok(exit_code(&planned));
     }
     if !args.yes {
@@ -65,13 +63,10 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit> {
     if args.yes || out.format.is_json() || undone != planned {
         out.print_report(&undo_report(lang, &session.zone, &import, &undone, UndoMode::Apply))?;
     }
-    session.print_hint(&match (
-        total_for_undo_steps(&undone, &FAILED_STEPS),
-        total_for_undo_steps(&undone, &SKIPPED_STEPS),
-    ) {
-        (0, 0) => say!(lang, "import-undone"),
-        (0, staying) => say!(lang, "import-undone-but", count = staying),
-        (failing, _) => say!(lang, "import-undone-in-part", count = failing),
+    session.hint(match (total_for_undo_steps(&undone, &FAILED_STEPS), total_for_undo_steps(&undone, &SKIPPED_STEPS)) {
+        (0, 0) => text!("import-undone"),
+        (0, staying) => text!("import-undone-but", count = staying),
+        (failing, _) => text!("import-undone-in-part", count = failing),
     });
     Ok(exit_code(&undone))
 }
@@ -97,11 +92,8 @@ fn choose_import(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import)
 
 /// Returns the same source's interrupted runs just before `import`, the newest first. They imported part of the same files.
 fn preceding_interrupted_runs<'a>(import: &Import, imports: &'a [Import]) -> Vec<&'a Import> {
-    let mut earlier = Vec::from_iter(
-        imports.iter().filter(|other| other.source == import.source && other.begun_ms < import.begun_ms),
-    );
-    earlier.sort_by_key(|other| std::cmp::Reverse(other.begun_ms));
-    let interrupted = earlier.into_iter().take_while(|other| !other.is_finished);
+    let earlier = imports.iter().filter(|other| other.source == import.source && other.begun_ms < import.begun_ms);
+    let interrupted = earlier.sorted_by_key(|other| Reverse(other.begun_ms)).take_while(|other| !other.is_finished);
     interrupted.filter(|other| other.undone_ms == 0 && other.created + other.changed > 0).collect()
 }
 
@@ -113,45 +105,35 @@ fn exit_code(counts: &[UndoCount]) -> Exit {
     if total_for_undo_steps(counts, &FAILED_STEPS) == 0 { Exit::Done } else { Exit::Partial }
 }
 
-/// Returns the JSON keys of the kind and the step, such as `patient` and `left_changed`.
-fn kind_and_step_json_names(counted: &UndoCount) -> (String, String) {
-    let kind = counted.kind().as_str_name().trim_start_matches("ITEM_KIND_");
-    let step = counted.step().as_str_name().trim_start_matches("UNDO_STEP_");
-    (kind.to_lowercase(), step.to_lowercase())
-}
-
 pub(super) fn undo_report(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount], mode: UndoMode) -> Report {
-    let (mut rows, mut footer, mut items) = (Vec::new(), Vec::new(), Vec::new());
-    for counted in counts {
-        let (kind, step) = kind_and_step_json_names(counted);
-        let tone = if FAILED_STEPS.contains(&counted.step()) { Tone::Warn } else { Tone::Plain };
-        rows.push(vec![
-            say!(lang, "import-item-kind", key = kind).into(),
-            Cell::count(counted.count, tone),
-            say!(lang, "import-undo-step", key = step).into(),
-        ]);
-        let staying: Vec<String> = counted.ids.iter().map(|id| ids::format_id(id)).collect();
-        if !staying.is_empty() {
-            let first: Vec<&str> = staying.iter().take(IDS_SHOWN).map(String::as_str).collect();
-            let more = counted.count.saturating_sub(first.len() as u64);
-            let more =
-                if more > 0 { format!(" {}", say!(lang, "import-and-more", count = more)) } else { String::new() };
-            let kind = say!(lang, "import-item-kind", key = kind);
-            footer.push(say!(lang, "import-staying", kind, ids = first.join(", ") + &more));
+    let kind = |one: &UndoCount| one.kind().as_str_name().trim_start_matches("ITEM_KIND_").to_lowercase();
+    let step = |one: &UndoCount| one.step().as_str_name().trim_start_matches("UNDO_STEP_").to_lowercase();
+    let kind_name = |one: &UndoCount| say!(lang, "import-item-kind", key = kind(one));
+    let staying = |one: &UndoCount| Vec::from_iter(one.ids.iter().map(|id| ids::format_id(id)));
+    let footer = counts.iter().filter(|one| !one.ids.is_empty()).map(|one| {
+        let more = one.count.saturating_sub(one.ids.len().min(IDS_SHOWN) as u64);
+        let more = (more > 0).then(|| format!(" {}", say!(lang, "import-and-more", count = more)));
+        let ids = staying(one).iter().take(IDS_SHOWN).join(", ") + &more.unwrap_or_default();
+        say!(lang, "import-staying", kind = kind_name(one), ids)
+    });
+    let items = counts.iter().map(|one| {
+        object! {
+            item: String = kind(one),
+            step: String = step(one),
+            count: u64 = one.count,
+            ids: Vec<String> = staying(one),
         }
-        items.push(object! {
-            item: &str = &kind,
-            step: &str = &step,
-            count: u64 = counted.count,
-            ids: &[String] = &staying,
-        });
-    }
+    });
     let id = ids::format_id(&import.id);
     let source = list::source_name(&import.source, lang);
-    let title = say!(lang, "import-undo-title", id, source, at = zone.format_minute(import.begun_ms, lang));
-    let columns = vec![Column::left(Phrase("kind")), Column::number(Phrase("count")), Column::left(Phrase("outcome"))];
     let head = object! { import_id: &str = &id, is_applied: bool = matches!(mode, UndoMode::Apply) };
-    let table = Table::new(columns, rows).with_footer(footer).with_title(title);
+    let tone = |one: &UndoCount| if FAILED_STEPS.contains(&one.step()) { Tone::Warn } else { Tone::Plain };
+    let table = Table::of(counts)
+        .left(Phrase("kind"), kind_name)
+        .number(Phrase("count"), |one| Cell::count(one.count, tone(one)))
+        .left(Phrase("outcome"), |one| say!(lang, "import-undo-step", key = step(one)))
+        .with_footer(footer)
+        .with_title(say!(lang, "import-undo-title", id, source, at = zone.format_minute(import.begun_ms, lang)));
     Report::many("import_undo", "counts", items, table).with_head(head)
 }
 

@@ -9,6 +9,7 @@
 use super::fetch_outboxes;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
+use crate::output::files::read_failure;
 use crate::output::{Report, Table};
 use crate::session::Session;
 use clap::Args;
@@ -86,8 +87,7 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit> {
 
 /// Lists the requests in the directory, or else in its folder `outbox`, oldest first.
 fn find_requests(directory: &Path) -> Result<Vec<PathBuf>> {
-    let mut files =
-        list_request_files(directory).map_err(|source| Failure::ReadFile { path: directory.to_owned(), source })?;
+    let mut files = list_request_files(directory).map_err(read_failure(directory))?;
     if files.is_empty() {
         let path = directory.join("outbox");
         files = match list_request_files(&path) {
@@ -144,9 +144,7 @@ async fn send_request(node: &AdminNode, file: &Path) -> Result<ImportResult, Imp
                 message.part = part.map_err(|error| ImportError::File(format!("{name}: {error}")))?.into();
             }
             ImportResult::NeedsPart => return refused(Phrase("cli-node-asks-for-part-outbox").local()),
-            ImportResult::Unreadable => {
-                return refused(Phrase("cli-damaged-or-belongs-to-another").local());
-            }
+            ImportResult::Unreadable => return refused(Phrase("cli-damaged-or-belongs-to-another").local()),
             ImportResult::Unspecified => return refused(Phrase("cli-node-gave-result-version").local()),
             done => return Ok(done),
         }

@@ -41,11 +41,8 @@ enum OutboxCommand {
 
 impl OutboxArgs {
     pub(crate) fn required_ports(&self) -> RequiredPorts {
-        if matches!(self.command, Some(OutboxCommand::Result { .. })) {
-            RequiredPorts::PublicPort
-        } else {
-            RequiredPorts::AdminPorts
-        }
+        let is_public = matches!(self.command, Some(OutboxCommand::Result { .. }));
+        if is_public { RequiredPorts::PublicPort } else { RequiredPorts::AdminPorts }
     }
 }
 
@@ -96,8 +93,6 @@ pub(super) async fn fetch_outboxes(session: &Session, only: Option<&str>) -> Res
     }
     answers.sort_by_key(|(_, outbox)| outbox.node_id);
     errors.sort_by(|(address, _), (other_address, _)| address.cmp(other_address));
-    Ok(NodeResponses {
-        answers,
-        silent: errors.into_iter().map(|(address, error)| (address, error_chain(&error))).collect(),
-    })
+    let silent = errors.into_iter().map(|(address, error)| (address, error_chain(&error))).collect();
+    Ok(NodeResponses { answers, silent })
 }

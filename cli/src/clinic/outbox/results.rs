@@ -3,10 +3,9 @@
 use crate::exit::Exit;
 use crate::failure::Result;
 use crate::output::json::text_or_null;
-use crate::output::{Column, Report, StateLabels, Table, Tone};
+use crate::output::{Report, StateLabels, Table, Tone};
 use crate::session::{Session, ids};
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use plantao_client::Id;
 use plantao_json::object;
 use plantao_messages::{Lang, say};
@@ -61,7 +60,6 @@ pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult])
         }
     };
     let has = |state: ResultState| results.iter().any(|result| result.state() == state);
-    let is_pending_wide = !has(ResultState::Pending);
     let see_item = has(ResultState::Pending).then(|| say!(lang, "outbox-see-item"));
     let unknown = has(ResultState::Unspecified).then(|| say!(lang, "outbox-unknown-request"));
     let table = Table::of(results)
@@ -71,9 +69,8 @@ pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult])
         .left(Phrase("refusal"), |result| code(result).unwrap_or_default())
         .left(Phrase("outbox-made"), |result| zone.format_minute_if_set(result.made_ms, lang))
         .wide(Phrase("outbox-decided"), |result| zone.format_minute_if_set(result.decided_ms, lang))
-        .column(Column { wide: is_pending_wide, ..Column::left(Phrase("outbox-pending")) }, |result| {
-            ids::format_id(&result.pending_id)
-        })
+        .left(Phrase("outbox-pending"), |result| ids::format_id(&result.pending_id))
+        .wide_if(!has(ResultState::Pending))
         .with_footer(see_item.into_iter().chain(unknown));
     Report::many("outbox_result", "results", results.iter().map(item), table)
 }

@@ -1,10 +1,9 @@
 //! Outboxes as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::ids;
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_size, say};
 use plantao_proto::admin::v1::{GetOutboxResponse, MirrorState, OutboxEntry, OutboxState};
@@ -37,7 +36,6 @@ impl OutboxFormatter<'_> {
     }
 
     fn node_table(&self, outboxes: &[GetOutboxResponse]) -> Table {
-        let is_held_files_wide = outboxes.iter().all(|one| one.held_files == 0);
         Table::of(outboxes)
             .left(Phrase("outbox-node"), |outbox| &outbox.node_name)
             .left(Phrase("unit"), |outbox| &outbox.unit)
@@ -48,85 +46,64 @@ impl OutboxFormatter<'_> {
             .left(Phrase("outbox-mirror"), |outbox| match outbox.mirror() {
                 MirrorState::Unspecified => "–".into(),
                 MirrorState::Whole => self.lang.localize(Phrase("state-up-to-date")).into(),
-                MirrorState::Failing => self.phrase_cell(Phrase("failing"), Tone::Warn),
+                MirrorState::Failing => Cell::phrase(self.lang, Phrase("failing"), Tone::Warn),
             })
             .wide_number(Phrase("outbox-sign-ins"), |outbox| outbox.sign_ins.to_string())
-            .column(Column { wide: is_held_files_wide, ..Column::number(Phrase("outbox-held-files")) }, |outbox| {
-                outbox.held_files.to_string()
-            })
+            .number(Phrase("outbox-held-files"), |outbox| outbox.held_files.to_string())
+            .wide_if(outboxes.iter().all(|one| one.held_files == 0))
             .into()
     }
 
     fn entry_table(&self, outboxes: &[GetOutboxResponse]) -> Table {
-        let columns = vec![
-            Column::left(Phrase("outbox-node")),
-            Column::number(Phrase("sequence")),
-            Column::left(Phrase("outbox-made")),
-            Column::left(Phrase("action")),
-            Column::number(Phrase("size")),
-            Column::left(Phrase("state")),
-            Column::left(Phrase("request")),
-        ];
-        let mut table = Table::new(columns, Vec::new());
-        for outbox in outboxes {
-            table.rows.extend(outbox.entries.iter().map(|entry| self.entry_row(&outbox.node_name, entry)));
-            let all = [outbox.requests, outbox.files, outbox.sign_ins, outbox.held_files].map(u64::from);
-            if all.iter().sum::<u64>() > outbox.entries.len() as u64 {
-                let shown = outbox.entries.len();
-                table.footer.push(say!(self.lang, "outbox-more-entries", node = outbox.node_name, shown));
-            }
-        }
-        table
-    }
-
-    fn entry_row(&self, node: &str, entry: &OutboxEntry) -> Vec<Cell> {
-        vec![
-            node.into(),
-            entry.position.to_string().into(),
-            self.zone.format_minute(entry.made_ms, self.lang).into(),
-            say!(self.lang, "outbox-key", key = entry.action).into(),
-            format_size(self.lang, entry.bytes).into(),
-            self.lang
-                .localize(if entry.held { Phrase("outbox-waits-for-person") } else { Phrase("outbox-waiting") })
-                .into(),
-            ids::format_id(&entry.request_id).into(),
-        ]
+        let lang = self.lang;
+        let rows =
+            Vec::from_iter(outboxes.iter().flat_map(|one| one.entries.iter().map(|entry| (&one.node_name, entry))));
+        let footer = outboxes.iter().filter_map(|outbox| {
+            let all: u64 =
+                [outbox.requests, outbox.files, outbox.sign_ins, outbox.held_files].map(u64::from).iter().sum();
+            let shown = outbox.entries.len();
+            (all > shown as u64).then(|| say!(lang, "outbox-more-entries", node = outbox.node_name, shown))
+        });
+        Table::of(&rows)
+            .left(Phrase("outbox-node"), |(node, _)| *node)
+            .number(Phrase("sequence"), |(_, entry)| entry.position.to_string())
+            .left(Phrase("outbox-made"), |(_, entry)| self.zone.format_minute(entry.made_ms, lang))
+            .left(Phrase("action"), |(_, entry)| say!(lang, "outbox-key", key = entry.action))
+            .number(Phrase("size"), |(_, entry)| format_size(lang, entry.bytes))
+            .left(Phrase("state"), |(_, entry)| {
+                lang.localize(if entry.held { Phrase("outbox-waits-for-person") } else { Phrase("outbox-waiting") })
+            })
+            .left(Phrase("request"), |(_, entry)| ids::format_id(&entry.request_id))
+            .with_footer(footer)
     }
 
     fn state_cell(&self, outbox: &GetOutboxResponse) -> Cell {
-        match outbox.state() {
-            OutboxState::Unspecified | OutboxState::LevelTooLow => "?".into(),
-            OutboxState::Ready if has_provisional_work(outbox) => {
-                self.phrase_cell(Phrase("outbox-delivering-word"), Tone::Warn)
-            }
-            OutboxState::Ready => self.phrase_cell(Phrase("outbox-ready"), Tone::Plain),
-            OutboxState::Accepting => self.phrase_cell(Phrase("outbox-accepting-word"), Tone::Warn),
-            OutboxState::TurnedOff => self.phrase_cell(Phrase("outbox-turned-off-word"), Tone::Plain),
-            OutboxState::NoUnit => self.phrase_cell(Phrase("outbox-no-unit-word"), Tone::Plain),
-            OutboxState::Sealed => self.phrase_cell(Phrase("outbox-sealed-word"), Tone::Plain),
-            OutboxState::OldCopy => self.phrase_cell(Phrase("outbox-old-copy-word"), Tone::Bad),
-            OutboxState::CutOffTooLong => self.phrase_cell(Phrase("outbox-cut-off-too-long-word"), Tone::Bad),
-            OutboxState::Full => self.phrase_cell(Phrase("outbox-full-word"), Tone::Bad),
-        }
+        let (word, tone) = match outbox.state() {
+            OutboxState::Unspecified | OutboxState::LevelTooLow => return "?".into(),
+            OutboxState::Ready if has_provisional_work(outbox) => (Phrase("outbox-delivering-word"), Tone::Warn),
+            OutboxState::Ready => (Phrase("outbox-ready"), Tone::Plain),
+            OutboxState::Accepting => (Phrase("outbox-accepting-word"), Tone::Warn),
+            OutboxState::TurnedOff => (Phrase("outbox-turned-off-word"), Tone::Plain),
+            OutboxState::NoUnit => (Phrase("outbox-no-unit-word"), Tone::Plain),
+            OutboxState::Sealed => (Phrase("outbox-sealed-word"), Tone::Plain),
+            OutboxState::OldCopy => (Phrase("outbox-old-copy-word"), Tone::Bad),
+            OutboxState::CutOffTooLong => (Phrase("outbox-cut-off-too-long-word"), Tone::Bad),
+            OutboxState::Full => (Phrase("outbox-full-word"), Tone::Bad),
+        };
+        Cell::phrase(self.lang, word, tone)
     }
 
     /// Explains the node's state, and says what to do.
     fn advice_lines(&self, outbox: &GetOutboxResponse) -> impl Iterator<Item = String> {
         let (lang, node) = (self.lang, &outbox.node_name);
-        let since = self.zone.format_minute(outbox.cut_off_since_ms, lang);
+        let [since, until] = [outbox.cut_off_since_ms, outbox.until_ms].map(|ms| self.zone.format_minute(ms, lang));
         let state = match outbox.state() {
             OutboxState::Unspecified | OutboxState::LevelTooLow => None,
             OutboxState::Ready => has_provisional_work(outbox).then(|| say!(lang, "outbox-delivering", node)),
             OutboxState::Accepting if outbox.until_ms == 0 => {
                 Some(say!(lang, "outbox-accepting-without-end", node, since))
             }
-            OutboxState::Accepting => Some(say!(
-                lang,
-                "outbox-accepting",
-                node,
-                since,
-                until = self.zone.format_minute(outbox.until_ms, lang)
-            )),
+            OutboxState::Accepting => Some(say!(lang, "outbox-accepting", node, since, until)),
             OutboxState::TurnedOff => Some(say!(lang, "outbox-turned-off", node)),
             OutboxState::NoUnit => Some(say!(lang, "outbox-no-unit", node)),
             OutboxState::Sealed => Some(say!(lang, "outbox-sealed", node)),
@@ -134,13 +111,8 @@ impl OutboxFormatter<'_> {
             OutboxState::CutOffTooLong => Some(say!(lang, "outbox-cut-off-too-long", node, since)),
             OutboxState::Full => Some(say!(lang, "outbox-full", node)),
         };
-        state
-            .into_iter()
-            .chain((outbox.mirror() == MirrorState::Failing).then(|| say!(lang, "outbox-mirror-fails", node)))
-    }
-
-    fn phrase_cell(&self, word: Phrase, tone: Tone) -> Cell {
-        Cell::phrase(self.lang, word, tone)
+        let mirror = (outbox.mirror() == MirrorState::Failing).then(|| say!(lang, "outbox-mirror-fails", node));
+        state.into_iter().chain(mirror)
     }
 }
 

@@ -11,16 +11,17 @@ use super::outbox;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::session::calls::{ClusterCalls, WITH_CONTENT, WITHOUT_CONTENT};
+use crate::session::ids::{self, unit_slug};
 use crate::session::names::{Names, own_role};
 use crate::session::options::WriteOptions;
 use crate::session::reachability::RequiredPorts;
-use crate::session::{Session, WriteTarget, ids};
+use crate::session::{Session, WriteTarget};
 use clap::{Args, Subcommand};
 use plantao_messages::say;
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::identity::ClientRole;
 use plantao_proto::admin::v1::{OutboxState, PendingSummary};
-use plantao_proto::public::v1::{Pending, ResolvePendingRequest, Slot, Unit};
+use plantao_proto::public::v1::{Pending, ResolvePendingRequest, Slot};
 use plantao_text::{Phrase, text};
 
 #[derive(Debug, Args)]
@@ -78,11 +79,8 @@ struct ApplyArgs {
 
 impl PendingArgs {
     pub(crate) fn required_ports(&self, session: &Session) -> RequiredPorts {
-        if self.command.is_none() && uses_admin_plane(session) {
-            RequiredPorts::AdminPorts
-        } else {
-            RequiredPorts::PublicPort
-        }
+        let is_admin = self.command.is_none() && uses_admin_plane(session);
+        if is_admin { RequiredPorts::AdminPorts } else { RequiredPorts::PublicPort }
     }
 }
 
@@ -106,13 +104,8 @@ async fn list(unit: Option<&str>, session: &Session) -> Result<Exit> {
         if is_admin { list_as_operator(unit, session).await? } else { list_as_staff(unit, session).await? };
     items.sort_by_key(|item| item.made_ms);
     let mut report = view::list_report(lang, &session.zone, &items);
-    if !items.is_empty() {
-        report.table.footer.push(if is_admin {
-            say!(lang, "outbox-without-content")
-        } else {
-            say!(lang, "outbox-see-item")
-        });
-    }
+    let advice = if is_admin { say!(lang, "outbox-without-content") } else { say!(lang, "outbox-see-item") };
+    report.table.footer.extend((!items.is_empty()).then_some(advice));
     session.print_list(&report)
 }
 
@@ -139,21 +132,14 @@ async fn list_as_staff(unit: Option<&str>, session: &Session) -> Result<Vec<Pend
     Ok(items.iter().map(|item| view::to_summary(item, unit_slug(&units, &item.unit_id))).collect())
 }
 
-fn unit_slug(units: &[Unit], id: &[u8]) -> String {
-    units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
-}
-
 async fn show_item(text: &str, session: &Session) -> Result<Exit> {
     let calls = session.cluster()?;
     let item = fetch_open_item(&calls, resolve_item_id(&calls, text).await?, WITH_CONTENT).await?;
     let (_, units) = calls.units().await?;
     let names = Names::load_directory(session, &calls).await;
     let zone = session.unit_zones(&calls).await?.unit_zone(&item.unit_id);
-    session.print_list(&view::item_report(
-        &BookingFormatter { lang: session.out.lang, zone: &zone, names: &names },
-        &item,
-        unit_slug(&units, &item.unit_id),
-    ))
+    let formatter = BookingFormatter { lang: session.out.lang, zone: &zone, names: &names };
+    session.print_list(&view::item_report(&formatter, &item, unit_slug(&units, &item.unit_id)))
 }
 
 async fn apply_item(args: ApplyArgs, session: &Session) -> Result<Exit> {
@@ -175,12 +161,7 @@ async fn discard_item(which: PendingItemArgs, yes: bool, session: &Session) -> R
     let calls = session.cluster()?;
     let (id, seen_count) = which.resolve_id_and_count(&calls).await?;
     session.confirm(yes, &text!("outbox-ask-discard", id, count = seen_count))?;
-    let request = ResolvePendingRequest {
-        pending_id: id.to_wire(),
-        seen_count,
-        discard: true,
-        ..ResolvePendingRequest::default()
-    };
+    let request = ResolvePendingRequest { pending_id: id.to_wire(), seen_count, discard: true, ..Default::default() };
     let header = session.write_header(&which.write)?;
     let written = calls.resolve_pending(&header, request).await;
     session.print_write_outcome(WriteTarget { action: "pending.discard", object: id }, &header, written)

@@ -4,8 +4,7 @@ use crate::clinic::agenda::{BookingFormatter, slot_json};
 use crate::output::json::text_or_null;
 use crate::output::{Cell, Report, Table};
 use crate::session::ids;
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, FormattedSlot, Zone};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, codes, format_size, say};
 use plantao_proto::admin::v1::PendingSummary;
@@ -136,13 +135,9 @@ fn content_fields(formatter: &BookingFormatter<'_>, content: &PendingContent) ->
 }
 
 fn slot_text(formatter: &BookingFormatter<'_>, slot: &Slot) -> String {
-    let crate::time::FormattedSlot { day, from, to } =
-        formatter.zone.format_slot(slot.start_ms, slot.end_ms, formatter.lang);
-    join_parts(&[
-        format!("{day} {from}–{to}"),
-        formatter.names.name_or_id(&slot.practitioner_id),
-        formatter.names.name_or_id(&slot.room_id),
-    ])
+    let FormattedSlot { day, from, to } = formatter.zone.format_slot(slot.start_ms, slot.end_ms, formatter.lang);
+    let [practitioner, room] = [&slot.practitioner_id, &slot.room_id].map(|id| formatter.names.name_or_id(id));
+    join_parts(&[format!("{day} {from}–{to}"), practitioner, room])
 }
 
 fn slot_holder_text(formatter: &BookingFormatter<'_>, holder: &SlotHolder) -> String {

@@ -4,6 +4,7 @@ mod view;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
+use crate::security::keys;
 use crate::session::calls::ClusterCalls;
 use crate::session::idempotence::{CHANGED, Differences, UNCHANGED};
 use crate::session::{Session, gaps, ids};
@@ -11,7 +12,6 @@ use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::services::{AmendedPerson, InvitedPerson, roles_of};
 use plantao_client::{Id, WriteConfirmation};
 use plantao_json::object;
-use plantao_messages::say;
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{
     AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ListProgramsRequest, ManagePersonRequest,
@@ -115,16 +115,10 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 }
                 return Ok(Exit::Done);
             }
-            let Duties { mut roles, unit_ids } = duties;
-            let role = roles.pop().unwrap_or_default();
-            let request = InvitePersonRequest {
-                login: who.login,
-                name,
-                role,
-                other_roles: roles,
-                unit_ids,
-                ..Default::default()
-            };
+            let Duties { roles: mut other_roles, unit_ids } = duties;
+            let role = other_roles.pop().unwrap_or_default();
+            let request =
+                InvitePersonRequest { login: who.login, name, role, other_roles, unit_ids, ..Default::default() };
             let (shown, token) = invited(calls.client().invite(request).await?);
             session.report_change(view::people_report(&shown, token, &calls, session).await, CHANGED)?;
             return Ok(Exit::Done);
@@ -138,17 +132,13 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
             if ask_recovery_key || recovery_file.is_some() =>
         {
             let id = who.find_id(&calls).await?;
-            crate::security::keys::confirm_person_with_recovery_key(id, recovery_file.as_deref(), &calls, session)
-                .await?;
+            keys::confirm_person_with_recovery_key(id, recovery_file.as_deref(), &calls, session).await?;
             (vec![who.find_person(&calls).await?], None)
         }
         PersonCommand::Confirm { who, .. } => (vec![who.confirm(&calls).await?], None),
         PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
         PersonCommand::End { who, yes } => {
-            session.confirm_yes_or_no(
-                yes,
-                &say!(session.out.lang, "cli-end-person", name = who.find_person(&calls).await?.name),
-            )?;
+            session.confirm(yes, &text!("cli-end-person", name = who.find_person(&calls).await?.name))?;
             let (person, written) = who.send_change(&calls, PersonChange::End).await?;
             if written.is_provisional {
                 let mut report = view::people_report(&[person], None, &calls, session).await;
@@ -166,14 +156,14 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
 
 /// Names the programs that need a new secret. Errors are ignored: the change has succeeded, and `plantao todo` counts them too.
 async fn warn_of_exposed_tokens(calls: &ClusterCalls, session: &Session) {
-    let listed = calls.client().list_programs(ListProgramsRequest { read: Some(calls.read_options()) }).await;
+    let listed = calls.client().list_programs(ListProgramsRequest { read: calls.read() }).await;
     for program in listed.unwrap_or_default().programs.into_iter().filter(|program| program.needs_new_secret) {
         session.hint(text!("cli-needs-new-secret", program = program.name));
     }
 }
 
 async fn list_people(calls: &ClusterCalls) -> Result<Vec<Person>> {
-    Ok(calls.client().list_people(ListPeopleRequest { read: Some(calls.read_options()) }).await?.people)
+    Ok(calls.client().list_people(ListPeopleRequest { read: calls.read() }).await?.people)
 }
 
 async fn resolve_duties(calls: &ClusterCalls, roles: &[ClientRole], units: &[String]) -> Result<Duties> {
@@ -185,12 +175,7 @@ async fn resolve_duties(calls: &ClusterCalls, roles: &[ClientRole], units: &[Str
 }
 
 /// Fails if a person who has the login is not as the invitation describes them.
-async fn check_matches_invitation(
-    existing: &Person,
-    name: &str,
-    requested: &Duties,
-    calls: &ClusterCalls,
-) -> Result<()> {
+async fn check_matches_invitation(existing: &Person, name: &str, wanted: &Duties, calls: &ClusterCalls) -> Result<()> {
     let (_, units) = calls.units().await?;
     let mut differences = Differences::default();
     let listed = |names: BTreeSet<&str>| Vec::from_iter(names).join(",");
@@ -198,8 +183,8 @@ async fn check_matches_invitation(
     let slugs =
         |ids: &[_]| listed(units.iter().filter(|unit| ids.contains(&unit.id)).map(|unit| &*unit.slug).collect());
     differences.add_if_different("--name", &existing.name, name.trim());
-    differences.add_if_different("--role", roles(roles_of(existing)), roles(&requested.roles));
-    differences.add_if_different("--unit", slugs(&existing.unit_ids), slugs(&requested.unit_ids));
+    differences.add_if_different("--role", roles(roles_of(existing)), roles(&wanted.roles));
+    differences.add_if_different("--unit", slugs(&existing.unit_ids), slugs(&wanted.unit_ids));
     differences.ensure_none(text!("install-change-person", login = existing.login))
 }
 
@@ -253,20 +238,17 @@ impl Login {
         if person.proposed.is_none() || person.state() == PersonState::Unconfirmed {
             return self.send_change(calls, PersonChange::Confirm).await.map(|(person, _)| person);
         }
-        let request =
-            SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: false };
-        calls.client().settle_duties(request).await?;
+        let Person { id: person_id, proposed: duties, .. } = person;
+        calls.client().settle_duties(SettleDutiesRequest { header: None, person_id, duties, decline: false }).await?;
         self.find_person(calls).await
     }
 
     async fn decline(&self, calls: &ClusterCalls) -> Result<Person> {
-        let person = self.find_person(calls).await?;
-        if person.proposed.is_none() {
+        let Person { id: person_id, proposed: duties, .. } = self.find_person(calls).await?;
+        if duties.is_none() {
             return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-change-of-roles").to_string() });
         }
-        let request =
-            SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: true };
-        calls.client().settle_duties(request).await?;
+        calls.client().settle_duties(SettleDutiesRequest { header: None, person_id, duties, decline: true }).await?;
         self.find_person(calls).await
     }
 }

@@ -1,10 +1,12 @@
 //! The list of people, and the sentences below it.
 
 use crate::clinic::directory::former_names;
-use crate::output::{Cell, Column, Report, Table};
+use crate::output::json::text_or_null;
+use crate::output::{Report, Table};
+use crate::privacy::actors::format_roles;
 use crate::session::calls::ClusterCalls;
-use crate::session::web_app_addresses::WebAppAddress;
-use crate::session::{Session, ids, web_app_addresses};
+use crate::session::web_app_addresses::{self, WebAppAddress};
+use crate::session::{Session, ids};
 use crate::time;
 use plantao_client::services::roles_of;
 use plantao_json::{Object, object};
@@ -34,16 +36,17 @@ pub(super) async fn people_report(
     footer.extend(people.iter().filter_map(|one| words.describe_proposed_duties(one)));
     let unlinked = people.iter().filter(|one| one.link_has_ended);
     footer.extend(unlinked.map(|one| say!(words.lang, "cli-link-has-ended", login = one.login)));
-    let waiting = people.iter().filter(|one| one.wait_minutes > 0);
-    footer.extend(
-        waiting
-            .map(|one| say!(words.lang, "cli-link-waits", login = one.login, hours = (one.wait_minutes / 60).max(1))),
-    );
-    let columns = [Phrase("name"), Phrase("identity"), Phrase("access-role"), Phrase("unit"), Phrase("state")]
-        .map(Column::left)
-        .into();
+    for one in people.iter().filter(|one| one.wait_minutes > 0) {
+        footer.push(say!(words.lang, "cli-link-waits", login = one.login, hours = (one.wait_minutes / 60).max(1)));
+    }
     let items = people.iter().map(|one| words.person_json(one));
-    let table = Table::new(columns, people.iter().map(|one| words.row(one)).collect()).with_footer(footer);
+    let table = Table::of(people)
+        .left(Phrase("name"), |person| &person.name)
+        .left(Phrase("identity"), |person| &person.login)
+        .left(Phrase("access-role"), |person| format_roles(words.lang, roles_of(person)))
+        .left(Phrase("unit"), |person| words.unit_names(&person.unit_ids))
+        .left(Phrase("state"), |person| say!(words.lang, "audit-key", key = account_state_text(person)))
+        .with_footer(footer);
     Report::many("person_list", "people", items, table).with_head(object! { link: Option<String> = link })
 }
 
@@ -66,25 +69,12 @@ impl PersonFormatter {
             units: Vec<String> = self.unit_slugs(&person.unit_ids),
             state: String = account_state_text(person),
             proposed: Option<Object> = proposed,
-            practitioner_id: Option<String> = (!person.practitioner_id.is_empty())
-                .then(|| ids::format_id(&person.practitioner_id)),
+            practitioner_id: Option<String> = text_or_null(&ids::format_id(&person.practitioner_id)),
             former_names: Vec<&str> = former_names(&person.former_names),
             reviewed_at: Option<String> = time::rfc3339(person.reviewed_ms),
             review_due: bool = person.review_due,
             wait_minutes: Option<u64> = (person.wait_minutes > 0).then_some(person.wait_minutes),
         }
-    }
-
-    fn row(&self, person: &Person) -> Vec<Cell> {
-        let state = say!(self.lang, "audit-key", key = &account_state_text(person)).to_owned();
-        let texts = [
-            person.name.clone(),
-            person.login.clone(),
-            self.format_roles(roles_of(person)),
-            self.unit_names(&person.unit_ids),
-            state,
-        ];
-        texts.map(Cell::from).into()
     }
 
     /// `link` leads to the first of `web_apps`.
@@ -94,11 +84,9 @@ impl PersonFormatter {
         lines.push(say!(lang, "cli-other-address"));
         lines.extend(web_apps.iter().skip(1).map(|web_app| format!("  {}: https://{}", web_app.node, web_app.address)));
         if person.state() == PersonState::Unconfirmed && person.wait_minutes == 0 {
-            let is_manager = person.role == ClientRole::Manager.as_str();
-            lines.push(if is_manager {
-                say!(lang, "cli-needs-manager", login = person.login)
-            } else {
-                say!(lang, "cli-needs-second")
+            lines.push(match person.role == ClientRole::Manager.as_str() {
+                true => say!(lang, "cli-needs-manager", login = person.login),
+                false => say!(lang, "cli-needs-second"),
             });
         }
         if matches!(person.state(), PersonState::Active | PersonState::Locked) {
@@ -114,11 +102,13 @@ impl PersonFormatter {
     fn describe_proposed_duties(&self, person: &Person) -> Option<String> {
         let duties = person.proposed.as_ref()?;
         let units = self.unit_names(&duties.unit_ids);
-        Some(say!(self.lang, "cli-proposed", login = person.login, roles = self.format_roles(&duties.roles), units))
-    }
-
-    fn format_roles(&self, roles: &[String]) -> String {
-        roles.iter().map(|role| say!(self.lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
+        Some(say!(
+            self.lang,
+            "cli-proposed",
+            login = person.login,
+            roles = format_roles(self.lang, &duties.roles),
+            units
+        ))
     }
 
     fn unit_names(&self, unit_ids: &[impl AsRef<[u8]>]) -> String {
@@ -126,10 +116,7 @@ impl PersonFormatter {
     }
 
     fn unit_slugs(&self, unit_ids: &[impl AsRef<[u8]>]) -> Vec<String> {
-        let slug = |id: &[u8]| {
-            self.units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
-        };
-        unit_ids.iter().map(|id| slug(id.as_ref())).collect()
+        unit_ids.iter().map(|id| ids::unit_slug(&self.units, id.as_ref())).collect()
     }
 }
 

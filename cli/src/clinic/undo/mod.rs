@@ -8,8 +8,7 @@
 mod scope;
 pub(crate) mod view;
 
-use crate::clinic::agenda;
-use crate::clinic::agenda::BookingFormatter;
+use crate::clinic::agenda::{self, BookingFormatter};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::output::Format;
@@ -18,6 +17,7 @@ use crate::session::{Session, context, ids};
 use crate::time::Zone;
 use clap::{Args, Subcommand};
 use plantao_net::id::Id;
+use plantao_proto::public::v1::apply_restore_response::Done;
 use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
 use plantao_text::{code, text};
 use scope::ScopeArgs;
@@ -57,8 +57,8 @@ pub(crate) async fn run(command: UndoCommand, session: &Session) -> Result<Exit>
         UndoCommand::Plan(args) => plan(&args, session).await,
         UndoCommand::Apply(args) => apply(args, session).await,
     };
-    if matches!(result, Err(Failure::Denied { .. })) && !session.out.format.is_json() {
-        session.note(text!("cli-undo-needs-certificate"));
+    if matches!(result, Err(Failure::Denied { .. })) {
+        session.hint(text!("cli-undo-needs-certificate"));
     }
     result
 }
@@ -92,27 +92,25 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit> {
     session.confirm(args.yes, &text!("cli-ask", label))?;
 
     let bar = session.out.progress_bar(total, "{wide_bar} {pos}/{len} {eta}");
+    // With `--yes` and no `--plan`, the user wants the scope restored even if the plan has just changed.
+    let is_any_plan = args.yes && args.plan.is_none();
     let request = ApplyRestoreRequest {
         scope: Some(shown.scope.scope.clone()),
         at_ms: shown.scope.at_ms,
         reason: args.reason,
         restore_id: Id::random().map_err(Failure::other)?.to_wire(),
-        // With `--yes` and no `--plan`, the user wants the scope restored even if the plan has just changed.
-        plan_digest: if args.yes && args.plan.is_none() {
-            Default::default()
-        } else {
-            shown.plan.summary.plan_digest.clone()
-        },
+        plan_digest: if is_any_plan { Default::default() } else { shown.plan.summary.plan_digest.clone() },
     };
-    let mut undo_progress = view::UndoProgress::default();
+    let mut done = view::ItemCounts::default();
     let cluster = session.cluster_without_provisional()?;
-    let on_done = |restored: &_| {
-        bar.inc(undo_progress.add(restored));
+    let on_done = |restored: &Done| {
+        done.add(restored.module(), restored.ids.len() as u64);
+        bar.inc(restored.ids.len() as u64);
     };
     let left = Box::pin(cluster.apply_restore(request, on_done)).await;
     bar.finish_and_clear();
     let left = UndoPlan { plan: left?, ..shown };
-    session.out.print_report(&left.done_report(&formatter, undo_progress))?;
+    session.out.print_report(&left.done_report(&formatter, done))?;
     Ok(left.exit_code())
 }
 
@@ -124,6 +122,6 @@ async fn fetch_plan(args: &ScopeArgs, session: &Session) -> Result<(UndoPlan, Zo
     let resolved = Box::pin(args.resolve(&cluster, &zones)).await?;
     let request = PlanRestoreRequest { scope: Some(resolved.scope.clone()), at_ms: resolved.at_ms };
     let plan = Box::pin(cluster.plan_restore(request)).await?;
-    let names = agenda::load_directory_names(session, &cluster).await;
+    let names = agenda::load_directory_names(session, &cluster, []).await;
     Ok((UndoPlan { scope: resolved, plan, command: args.undo_command_line(&session.global) }, zones, names))
 }

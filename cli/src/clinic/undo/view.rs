@@ -5,41 +5,17 @@ use super::scope::ResolvedScope;
 use crate::clinic::agenda::{BookingFormatter, author_name, slot_json};
 use crate::clinic::audit::module_name;
 use crate::exit::Exit;
-use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::json::text_or_null;
+use crate::output::{Cell, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
+use itertools::Itertools;
 use plantao_client::services::RestorePlan;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
-use plantao_proto::public::v1::apply_restore_response::Done as Restored;
 use plantao_proto::public::v1::{Appointment, Module, RestoreAction, RestoreItem, RestoreObstacle};
 use plantao_text::{Phrase, Text, text};
 use std::collections::BTreeMap;
-
-/// The counts of the items that have been restored so far.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct UndoProgress {
-    counts: ItemCounts,
-}
-
-impl UndoProgress {
-    /// Counts a batch of restored items, and returns its size.
-    pub(super) fn add(&mut self, restored: &Restored) -> u64 {
-        let count = restored.ids.len() as u64;
-        add_to_counts(&mut self.counts, restored.module(), count);
-        count
-    }
-}
-
-fn add_to_counts(counts: &mut ItemCounts, module: Module, count: u64) {
-    match module {
-        Module::Agenda => counts.appointments += count,
-        Module::Patients => counts.patients += count,
-        Module::Records => counts.records += count,
-        _ => {}
-    }
-}
 
 /// A plan, and the request that produced it.
 #[derive(Debug)]
@@ -52,13 +28,22 @@ pub(super) struct UndoPlan {
 
 /// The number of items of each kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-struct ItemCounts {
+pub(super) struct ItemCounts {
     appointments: u64,
     patients: u64,
     records: u64,
 }
 
 impl ItemCounts {
+    pub(super) fn add(&mut self, module: Module, count: u64) {
+        match module {
+            Module::Agenda => self.appointments += count,
+            Module::Patients => self.patients += count,
+            Module::Records => self.records += count,
+            _ => {}
+        }
+    }
+
     /// Returns a text such as "357 appointments, 3 patients and 1 record".
     fn describe(self) -> Text {
         let counted = [
@@ -109,16 +94,15 @@ impl UndoPlan {
     }
 
     /// The report of `undo apply`.
-    pub(super) fn done_report(&self, formatter: &BookingFormatter<'_>, done: UndoProgress) -> Report {
+    pub(super) fn done_report(&self, formatter: &BookingFormatter<'_>, done: ItemCounts) -> Report {
         let lang = formatter.lang;
+        let is_nothing_left = self.plan.items.is_empty() && self.plan.summary.denied.is_empty();
         let mut footer = Vec::new();
-        if done.counts == ItemCounts::default() && self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
+        if done == ItemCounts::default() && is_nothing_left {
             footer.push(say!(lang, "undo-nothing-to-do"));
         } else {
-            footer.push(say!(lang, "undo-returned", what = done.counts.describe()));
-            if self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
-                footer.push(say!(lang, "undo-nothing-left"));
-            }
+            footer.push(say!(lang, "undo-returned", what = done.describe()));
+            footer.extend(is_nothing_left.then(|| say!(lang, "undo-nothing-left")));
         }
         let again = self.plan.summary.returns + self.plan.summary.cancels;
         if again > 0 {
@@ -131,7 +115,7 @@ impl UndoPlan {
     fn describe_planned_changes(&self, lang: Lang) -> Vec<String> {
         let mut back = ItemCounts::default();
         for item in self.plan.items.iter().filter(|item| item.action() == RestoreAction::Return) {
-            add_to_counts(&mut back, item.module(), 1);
+            back.add(item.module(), 1);
         }
         let summary = &self.plan.summary;
         let lines = [
@@ -148,28 +132,15 @@ impl UndoPlan {
         let summary = &self.plan.summary;
         let mut by_roles: BTreeMap<Vec<String>, ItemCounts> = BTreeMap::new();
         for denied in &summary.denied {
-            add_to_counts(by_roles.entry(denied.roles.clone()).or_default(), denied.module(), denied.count);
+            by_roles.entry(denied.roles.clone()).or_default().add(denied.module(), denied.count);
         }
-        let mut lines: Vec<String> = by_roles
-            .into_iter()
-            .map(|(roles, what)| {
-                say!(
-                    lang,
-                    "undo-denied",
-                    what = what.describe(),
-                    roles = roles.into_iter().reduce(|alternatives, other| say!(
-                        lang,
-                        "cli-either",
-                        one = alternatives,
-                        other
-                    ))
-                )
-            })
-            .collect();
-        lines.extend(
-            self.scope.merges.iter().map(|(duplicate, main)| say!(lang, "cli-undo-keeps-merge", duplicate, main)),
-        );
-        lines
+        let denials = by_roles.into_iter().map(|(roles, what)| {
+            let roles = roles.into_iter().reduce(|one, other| say!(lang, "cli-either", one, other));
+            say!(lang, "undo-denied", what = what.describe(), roles)
+        });
+        let merges =
+            self.scope.merges.iter().map(|(duplicate, main)| say!(lang, "cli-undo-keeps-merge", duplicate, main));
+        denials.chain(merges).collect()
     }
 
     /// Returns the title: the time that is restored, in the time zone in which it was parsed.
@@ -187,12 +158,12 @@ impl UndoPlan {
     fn report(
         &self,
         kind: &'static str,
-        done: Option<UndoProgress>,
+        done: Option<ItemCounts>,
         formatter: &BookingFormatter<'_>,
         footer: Vec<String>,
     ) -> Report {
         let summary = &self.plan.summary;
-        let restored = done.map(|UndoProgress { counts: ItemCounts { appointments, patients, records } }| {
+        let restored = done.map(|ItemCounts { appointments, patients, records }| {
             object! { appointments: u64 = appointments, patients: u64 = patients, records: u64 = records }
         });
         let denied = summary.denied.iter().map(|denied| {
@@ -212,14 +183,14 @@ impl UndoPlan {
             plan: String = self.digest(),
             level_needed: Option<u32> = (summary.level_needed > 0).then_some(summary.level_needed),
             ..restored.map(|counts| object! { restored: Object = counts }),
-            ..report_as_of_fields(summary.as_of.as_ref()),
         };
         let table = match self.plan.items.as_slice() {
             [] => self.summary_table(formatter.lang, footer),
             _ => self.items_table(formatter).with_footer(footer),
         };
-        let items = Items::Many("items", self.plan.items.iter().map(to_json).collect());
-        Report { kind, head, items, table }
+        Report::many(kind, "items", self.plan.items.iter().map(to_json), table)
+            .with_head(head)
+            .as_of(summary.as_of.as_ref())
     }
 
     /// Lists the items to restore first, then the items that stay.
@@ -228,31 +199,16 @@ impl UndoPlan {
         let own = self.plan.items.iter().filter(|item| !item.patient_name_then.is_empty());
         let names: BTreeMap<&[u8], &str> =
             own.map(|item| (item.patient_id.as_ref(), item.patient_name_then.as_str())).collect();
-        let (to_do, stays): (Vec<_>, Vec<_>) = self.plan.items.iter().partition(Self::will_be_restored);
-        let row = |item: &RestoreItem| {
-            let name = names.get(item.patient_id.as_ref()).copied().unwrap_or(&item.patient_name);
-            let (now, then) = before_and_after(formatter, item);
-            vec![
-                item_subject(formatter, item).into(),
-                name.into(),
-                now.into(),
-                then,
-                formatter.zone.unit_zone(&item.unit_id).format_minute_with_zone(item.changed_ms, formatter.lang).into(),
-                author_name(&item.changed_by, &item.changed_by_id).into(),
-                ids::format_id(&item.id).into(),
-            ]
-        };
-        let columns = vec![
-            Column::left(Phrase("what")),
-            Column::left(Phrase("patient")),
-            Column::left(Phrase("now")),
-            Column::left(Phrase("then")),
-            Column::left(Phrase("at")).only_if_wide(),
-            Column::left(Phrase("author")).only_if_wide(),
-            Column::left(Phrase("id")).only_if_wide(),
-        ];
-        let title = self.title(formatter.lang);
-        Table::new(columns, to_do.into_iter().chain(stays).map(row).collect()).with_title(title)
+        let items = Vec::from_iter(self.plan.items.iter().sorted_by_key(|item| !Self::will_be_restored(item)));
+        let table = Table::of(&items)
+            .left(Phrase("what"), |item| item_subject(formatter, item))
+            .left(Phrase("patient"), |item| names.get(item.patient_id.as_ref()).copied().unwrap_or(&item.patient_name))
+            .left(Phrase("now"), |item| current_state(formatter, item))
+            .left(Phrase("then"), |item| restored_state(formatter, item))
+            .wide(Phrase("at"), |item| formatter.unit_time(&item.unit_id, item.changed_ms))
+            .wide(Phrase("author"), |item| author_name(&item.changed_by, &item.changed_by_id))
+            .wide(Phrase("id"), |item| ids::format_id(&item.id));
+        Table::from(table).with_title(self.title(formatter.lang))
     }
 }
 
@@ -261,36 +217,36 @@ fn item_subject(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> String 
     match item.module() {
         Module::Agenda => word(Phrase("appointment")),
         Module::Records => {
-            let at = formatter.zone.unit_zone(&item.unit_id).format_minute_with_zone(item.authored_ms, formatter.lang);
+            let at = formatter.unit_time(&item.unit_id, item.authored_ms);
             format!("{} {} {at}", word(Phrase("record")), item.record_kind)
         }
         _ => word(Phrase("patient")),
     }
 }
 
-/// Returns an item's current state, and its state after the restore.
-fn before_and_after(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> (String, Cell) {
-    let lang = formatter.lang;
-    let plain = |text: String| Cell { text, tone: Tone::Plain };
-    let now = match (&item.now, item.module()) {
+fn current_state(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> String {
+    match (&item.now, item.module()) {
         (Some(now), _) if !has_same_slot_and_state(item) => format_booking(formatter, now, item.then.as_ref()),
         (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name.clone(),
-        _ => say!(lang, "undo-version", version = item.seen_version),
-    };
-    let then = match item.action() {
-        RestoreAction::Cancel => plain(say!(lang, "undo-will-be-cancelled")),
+        _ => say!(formatter.lang, "undo-version", version = item.seen_version),
+    }
+}
+
+/// Returns an item's state after the restore.
+fn restored_state(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> Cell {
+    let lang = formatter.lang;
+    match item.action() {
+        RestoreAction::Cancel => say!(lang, "undo-will-be-cancelled").into(),
         RestoreAction::Leave | RestoreAction::Unspecified => {
             let is_expected = item.obstacle() == RestoreObstacle::MadeSince;
-            let tone = if is_expected { Tone::Plain } else { Tone::Warn };
-            Cell { text: lang.say(obstacle_phrase(item)), tone }
+            Cell::new(lang.say(obstacle_phrase(item)), if is_expected { Tone::Plain } else { Tone::Warn })
         }
-        RestoreAction::Return => plain(match (&item.then, item.module()) {
+        RestoreAction::Return => Cell::from(match (&item.then, item.module()) {
             (Some(then), _) if !has_same_slot_and_state(item) => format_booking(formatter, then, item.now.as_ref()),
             (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name_then.clone(),
             _ => say!(lang, "undo-as-in-version", version = item.to_version),
         }),
-    };
-    (now, then)
+    }
 }
 
 /// Whether only the service or the confirmation differs, which a plan does not show.
@@ -302,11 +258,8 @@ fn has_same_slot_and_state(item: &RestoreItem) -> bool {
 fn format_booking(formatter: &BookingFormatter<'_>, booking: &Appointment, other: Option<&Appointment>) -> String {
     let slot = booking.slot.clone().unwrap_or_default();
     let other_slot = other.and_then(|other| other.slot.clone()).unwrap_or_else(|| slot.clone());
-    let mut text = format!(
-        "{} {}",
-        formatter.zone.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, formatter.lang),
-        formatter.state_cell(booking).text
-    );
+    let start = formatter.unit_time(&slot.unit_id, slot.start_ms);
+    let mut text = format!("{start} {}", formatter.state_cell(booking).text);
     for (mine, others) in [(&slot.practitioner_id, &other_slot.practitioner_id), (&slot.room_id, &other_slot.room_id)] {
         if mine != others {
             text.push_str(&format!(" · {}", formatter.names.name_or_id(mine)));
@@ -330,8 +283,6 @@ fn obstacle_phrase(item: &RestoreItem) -> Phrase {
 }
 
 fn to_json(item: &RestoreItem) -> Object {
-    let some = |bytes: &[u8]| (!bytes.is_empty()).then(|| ids::format_id(bytes));
-    let name = |name: &str| (!name.is_empty()).then(|| name.to_owned());
     let action = match item.action() {
         RestoreAction::Return => "return",
         RestoreAction::Cancel => "cancel",
@@ -343,22 +294,20 @@ fn to_json(item: &RestoreItem) -> Object {
         id: String = ids::format_id(&item.id),
         patient_id: String = ids::format_id(&item.patient_id),
         patient_name: &str = &item.patient_name,
-        patient_name_then: Option<String> = name(&item.patient_name_then),
+        patient_name_then: Option<String> = text_or_null(&item.patient_name_then),
         unit_id: String = ids::format_id(&item.unit_id),
         action: &str = action,
         obstacle: Option<String> = (item.obstacle() != RestoreObstacle::Unspecified).then_some(obstacle),
-        holder_appointment_id: Option<String> = some(&item.holder_appointment_id),
+        holder_appointment_id: Option<String> = text_or_null(&ids::format_id(&item.holder_appointment_id)),
         version: u32 = item.seen_version,
         to_version: Option<u32> = (item.to_version > 0).then_some(item.to_version),
         now: Option<Object> = item.now.as_ref().map(slot_json),
         then: Option<Object> = item.then.as_ref().map(slot_json),
-        record_kind: Option<String> = name(&item.record_kind),
-        authored: Option<String> = (item.module() == Module::Records)
-            .then(|| time::rfc3339(item.authored_ms))
-            .flatten(),
+        record_kind: Option<String> = text_or_null(&item.record_kind),
+        authored: Option<String> = time::rfc3339(item.authored_ms).filter(|_| item.module() == Module::Records),
         changed_at: Option<String> = time::rfc3339(item.changed_ms),
         changed_by_id: String = ids::format_id(&item.changed_by_id),
-        changed_by: Option<String> = name(&item.changed_by),
+        changed_by: Option<String> = text_or_null(&item.changed_by),
     }
 }
 
@@ -472,7 +421,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn applied_report(lang: Lang) -> Report {
-        let done = UndoProgress { counts: ItemCounts { appointments: 357, patients: 1, records: 50 } };
+        let done = ItemCounts { appointments: 357, patients: 1, records: 50 };
         let left = items().into_iter().filter(|item| item.action() == RestoreAction::Leave).collect();
         render_sample_plan(lang, |shown, formatter| shown.done_report(formatter, done), left)
     }

@@ -6,8 +6,7 @@
 //! These are the steps of a join by hand. The CLI spends the token for the server, which may have no way to call a member yet.
 //! No node keeps anything in memory between the steps, so they go on after a change of leader.
 
-use super::catch_up;
-use super::catch_up::{POLL_INTERVAL, next_node_gets_vote};
+use super::catch_up::{self, POLL_INTERVAL, next_node_gets_vote};
 use crate::certificates::ca::start_certificate_lease;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
@@ -18,7 +17,7 @@ use plantao_client::AdminNode;
 use plantao_client::country::Country;
 use plantao_json::Object;
 use plantao_net::identity::{Identity, Slug};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec, serial_suffix_for_csr};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, LeafSpec, serial_suffix_for_csr};
 use plantao_proto::admin::v1::{self, AcceptApplicantRequest, Applicant, GetMembersResponse, NodeStanding};
 use plantao_proto::peer::v1::{ApplyResponse, JoinRequest};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
@@ -136,14 +135,8 @@ impl NodeAdmission<'_> {
         // An interrupted run may have signed the applicant's key, and not have started the lease.
         let ending = serial_suffix_for_csr(&applicant.request_pem);
         let is_for_another_key = |serial: &str| ending.as_ref().is_none_or(|ending| !serial.ends_with(ending));
-        if node.voter
-            || is_reachable(members, node)
-            || self
-                .ca
-                .issued_certificates()?
-                .iter()
-                .any(|record| record.identity == identity && is_for_another_key(&record.serial))
-        {
+        let is_used = |record: &IssuedCertificate| record.identity == identity && is_for_another_key(&record.serial);
+        if node.voter || is_reachable(members, node) || self.ca.issued_certificates()?.iter().any(is_used) {
             return Ok(false);
         }
         // Another copy of the CA drive may have issued the certificate.
@@ -171,11 +164,8 @@ impl NodeAdmission<'_> {
     fn certificate_requests<'a>(&self, applicant: &'a Applicant, id: u64) -> Result<Vec<(&'a str, LeafSpec)>> {
         let cluster = self.ca.cluster();
         let names = applicant.hosts.iter().map(|host| host.parse()).collect::<Result<_, _>>()?;
-        let node = LeafSpec {
-            identity: Identity::Node { cluster: cluster.clone(), id },
-            names,
-            terms: CertificateTerms::leased(),
-        };
+        let identity = Identity::Node { cluster: cluster.clone(), id };
+        let node = LeafSpec { identity, names, terms: CertificateTerms::leased() };
         let web_app = self.gets_root_key().then(|| (&*applicant.page_request_pem, LeafSpec::for_web_app(cluster, id)));
         Ok([(&*applicant.request_pem, node)].into_iter().chain(web_app).collect())
     }
@@ -190,27 +180,17 @@ impl NodeAdmission<'_> {
     }
 
     /// Confirms the node's country, and starts the leases of the answer's certificates. Returns whether a lease was missing.
-    pub(super) async fn record_country_and_leases(
-        &self,
-        applicant: &Applicant,
-        id: u64,
-        answer: &ApplyResponse,
-    ) -> Result<bool> {
+    pub(super) async fn register(&self, applicant: &Applicant, id: u64, answer: &ApplyResponse) -> Result<bool> {
         let mut retry = OutageRetry::new(self.session);
         loop {
-            match self.try_record_country_and_leases(applicant, id, answer).await {
+            match self.try_register(applicant, id, answer).await {
                 Ok(changed) => return Ok(changed || retry.has_waited),
                 Err(failure) => retry.wait_or_fail(failure).await?,
             }
         }
     }
 
-    async fn try_record_country_and_leases(
-        &self,
-        applicant: &Applicant,
-        id: u64,
-        answer: &ApplyResponse,
-    ) -> Result<bool> {
+    async fn try_register(&self, applicant: &Applicant, id: u64, answer: &ApplyResponse) -> Result<bool> {
         let cluster = self.session.admin_cluster()?;
         let mut missing = Vec::new();
         for pem in [&answer.certificate_pem, &answer.page_certificate_pem] {

@@ -2,14 +2,12 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
 use crate::output::{Report, Table};
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{Session, context};
 use plantao_client::AdminNode;
 use plantao_json::object;
-use plantao_messages::say;
 use plantao_proto::admin::v1::{self, GetMembersResponse, NodeStanding, Standing};
 use plantao_text::text;
 use std::time::Duration;
@@ -22,6 +20,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(120);
 /// A unit fetches the root key within a second of joining, and stretching a passphrase for its slot takes some more.
 const KEY_TIME_MAX: Duration = Duration::from_secs(30);
 
+/// The leader, and its list of members.
+type LeaderView = (AdminNode, GetMembersResponse);
+
 /// Returns the newest node of this name that was not removed.
 pub(super) fn find_member_by_name<'a>(members: &'a GetMembersResponse, name: &str) -> Option<&'a NodeStanding> {
     members.nodes.iter().rfind(|node| node.standing() != Standing::Removed && node.name == name)
@@ -30,10 +31,10 @@ pub(super) fn find_member_by_name<'a>(members: &'a GetMembersResponse, name: &st
 /// Finishes `member add` for a node that has joined earlier.
 pub(super) async fn resume_member_add(node: &NodeStanding, session: &Session) -> Result<Exit> {
     let name = node.name.as_str();
-    let (leader, members) = wait_for_existing_member(node, session).await?;
+    let leading = wait_for_existing_member(node, session).await?;
     // A learner that an operator or the leader has demoted stays one.
-    let (members, has_promoted) =
-        promote_needed_voters(node.node_id, name, leader, members, |learner| learner.decided_ms == 0, session).await?;
+    let is_eligible = |learner: &NodeStanding| learner.decided_ms == 0;
+    let (members, has_promoted) = promote_needed_voters(node.node_id, name, leading, is_eligible, session).await?;
     session.note(text!("install-is-member", name, node = node.node_id));
     session.report_change(report(node.node_id, &members), has_promoted)?;
     wait_for_root_key(|unit| unit == name, session).await
@@ -43,8 +44,7 @@ pub(super) async fn resume_member_add(node: &NodeStanding, session: &Session) ->
 pub(super) async fn promote_needed_voters(
     id: u64,
     name: &str,
-    leader: AdminNode,
-    members: GetMembersResponse,
+    (leader, members): LeaderView,
     eligible: fn(&NodeStanding) -> bool,
     session: &Session,
 ) -> Result<(GetMembersResponse, bool)> {
@@ -62,19 +62,13 @@ pub(super) async fn promote_needed_voters(
 }
 
 /// Waits until a new node has caught up, and returns the leader with its list of members.
-pub(super) async fn wait_until_caught_up(
-    id: u64,
-    name: &str,
-    session: &Session,
-) -> Result<(AdminNode, GetMembersResponse)> {
-    poll_until_caught_up(id, name, SILENCE_MAX, session).await?.ok_or_else(|| silent_node_failure(id))
+pub(super) async fn wait_until_caught_up(id: u64, name: &str, session: &Session) -> Result<LeaderView> {
+    let silent = || Failure::MembersUnderWay { why: text!("cli-new-server-not-answer", node = id).to_string() };
+    poll_until_caught_up(id, name, SILENCE_MAX, session).await?.ok_or_else(silent)
 }
 
 /// Waits for a node that has joined earlier. One that stays silent may have lost its disk, so it is no success.
-pub(super) async fn wait_for_existing_member(
-    node: &NodeStanding,
-    session: &Session,
-) -> Result<(AdminNode, GetMembersResponse)> {
+pub(super) async fn wait_for_existing_member(node: &NodeStanding, session: &Session) -> Result<LeaderView> {
     let name = node.name.as_str();
     poll_until_caught_up(node.node_id, name, session.timeout(), session).await?.ok_or_else(|| {
         Failure::ExistsWithOtherValues {
@@ -90,10 +84,9 @@ async fn poll_until_caught_up(
     name: &str,
     silence_max: Duration,
     session: &Session,
-) -> Result<Option<(AdminNode, GetMembersResponse)>> {
+) -> Result<Option<LeaderView>> {
     let mut heard_at = Instant::now();
     let mut reported_at = Instant::now();
-    let lang = session.out.lang;
     loop {
         sleep(POLL_INTERVAL).await;
         context::sync_context_with_members(&session.global).await;
@@ -116,11 +109,10 @@ async fn poll_until_caught_up(
         }
         if reported_at.elapsed() >= PROGRESS_EVERY {
             reported_at = Instant::now();
-            let line = lag.map_or_else(
-                || say!(lang, "install-waiting-for-start", name),
-                |lag| say!(lang, "install-catching-up", name, entries = lag),
-            );
-            session.out.print_translated_note(&line);
+            session.note(match lag {
+                None => text!("install-waiting-for-start", name),
+                Some(entries) => text!("install-catching-up", name, entries),
+            });
         }
     }
 }
@@ -159,8 +151,7 @@ pub(super) fn report(id: u64, members: &GetMembersResponse) -> Report {
 pub(super) async fn wait_for_root_key(is_selected: impl Fn(&str) -> bool, session: &Session) -> Result<Exit> {
     let began = Instant::now();
     loop {
-        let sealed = ClusterStatus::merge(&status::poll_status(&session.admin_cluster()?).await)
-            .map(|status| status.sealed_unit_names());
+        let sealed = ClusterStatus::poll(&session.admin_cluster()?).await.map(|status| status.sealed_unit_names());
         let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| is_selected(name)));
         if sealed.is_empty() {
             return Ok(Exit::Done);
@@ -193,8 +184,4 @@ pub(super) fn current_members(members: &GetMembersResponse) -> impl Iterator<Ite
 
 fn planned_voter_count(members: &GetMembersResponse) -> usize {
     current_members(members).filter(|node| node.standing() == Standing::Voter).count()
-}
-
-fn silent_node_failure(node: u64) -> Failure {
-    Failure::MembersUnderWay { why: text!("cli-new-server-not-answer", node).to_string() }
 }

@@ -4,7 +4,6 @@ use super::role_word;
 use crate::certificates::leaving_server::LeavingCertificates;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::monitoring::status;
 use crate::monitoring::status::ClusterStatus;
 use crate::output::{Report, Table};
 use crate::security::lock::departing_servers::DepartingServers;
@@ -13,6 +12,7 @@ use crate::session::members::{find_node, leader_and_members};
 use clap::Args;
 use plantao_client::{AdminNode, Cluster, Error};
 use plantao_json::object;
+use plantao_messages::Lang;
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, MemberStep, NodeStanding, Standing,
     StepState,
@@ -59,8 +59,7 @@ pub(super) async fn change_role(args: RoleChangeArgs, to: Standing, session: &Se
 }
 
 pub(super) fn print_plan(session: &Session, node: &NodeStanding, to: Standing) {
-    let plan = text!("member-plan", name = node.name, from = role_word(node.standing()), to = role_word(to));
-    session.out.print_note(&plan);
+    session.note(text!("member-plan", name = node.name, from = role_word(node.standing()), to = role_word(to)));
 }
 
 /// Sends the change to the leader as a dry run, and prints its consequences.
@@ -73,7 +72,7 @@ pub(super) async fn preview_change(
     // The dry run accepts a loss of files, because the removal asks about them separately.
     let trial = ChangeMembersRequest { dry_run: true, accept_loss: request.at_once, ..request.clone() };
     let preview = send_to_leader(cluster, leader, trial).await?;
-    let after = current_status(cluster).await.map(|status| status.with_member_changes(&request.changes));
+    let after = ClusterStatus::poll(cluster).await.map(|status| status.with_member_changes(&request.changes));
     let (may_lose, relays) =
         after.map(|after| (after.failure_margin().unwrap_or(0), after.critical_relays())).unwrap_or_default();
     let (voters, answering) = (preview.voters, preview.answering);
@@ -86,10 +85,6 @@ pub(super) async fn preview_change(
         session.note(text!("member-even", voters, fewer = voters - 1, may_lose = (voters - 1) / 2));
     }
     Ok(preview)
-}
-
-pub(super) async fn current_status(cluster: &Cluster) -> Option<ClusterStatus> {
-    ClusterStatus::merge(&status::poll_status(cluster).await)
 }
 
 /// Commits the change, and follows its steps until they are done or the timeout expires.
@@ -105,8 +100,9 @@ pub(super) async fn commit_change(
     let decided = locks.undo_if_removal_failed(session, send_to_leader(cluster, leader, request).await).await?;
     session.note(text!("member-accepted", version = decided.layout_version));
     let members = wait_until_complete(cluster, session, decided.layout_version, certificates).await?;
-    let may_lose = current_status(cluster).await.and_then(|status| status.failure_margin()).unwrap_or(0);
-    let mut report = locks.add_to_report(session, completion_report(session, &decided, &members, may_lose));
+    let may_lose = ClusterStatus::poll(cluster).await.and_then(|status| status.failure_margin()).unwrap_or(0);
+    let mut report =
+        locks.add_to_report(session, completion_report(session.out.lang, decided.changed, &members, may_lose));
     report.head.extend(object! { closed: Vec<u64> = certificates.revoke(session).await? });
     session.print_result(&report)
 }
@@ -156,7 +152,7 @@ pub(super) async fn wait_until_complete(
                 (advanced, last_printed) = (Instant::now(), waits_for);
             }
         }
-        if advanced.elapsed() >= Duration::from_secs(session.global.timeout) {
+        if advanced.elapsed() >= session.timeout() {
             certificates.print_revoke_hint(session);
             return Err(Failure::MembersUnderWay { why: last_printed });
         }
@@ -164,20 +160,13 @@ pub(super) async fn wait_until_complete(
     }
 }
 
-fn completion_report(
-    session: &Session,
-    decided: &ChangeMembersResponse,
-    members: &GetMembersResponse,
-    may_lose: usize,
-) -> Report {
-    let lang = session.out.lang;
-    let voters: Vec<u64> = members.nodes.iter().filter(|node| node.voter).map(|node| node.node_id).collect();
-    let names = members.nodes.iter().filter(|node| node.voter).map(|node| node.name.as_str());
-    let names: Vec<&str> = names.collect();
+fn completion_report(lang: Lang, changed: bool, members: &GetMembersResponse, may_lose: usize) -> Report {
+    let voting = members.nodes.iter().filter(|node| node.voter);
+    let (voters, names): (Vec<u64>, Vec<&str>) = voting.map(|node| (node.node_id, node.name.as_str())).unzip();
     let say = text!("member-done", version = members.layout_version);
     let item = object! {
         layout_version: u32 = members.layout_version,
-        changed: bool = decided.changed,
+        changed: bool = changed,
         voters: &[u64] = &voters,
         may_lose: usize = may_lose,
     };

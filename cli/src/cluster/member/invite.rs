@@ -5,8 +5,7 @@
 //! ```
 
 use super::admission::{JoinKind, NodeAdmission, OUTAGE_MAX};
-use super::catch_up;
-use super::catch_up::{POLL_INTERVAL, current_members};
+use super::catch_up::{self, POLL_INTERVAL, current_members};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::output::{Report, Table};
@@ -91,7 +90,7 @@ pub(super) async fn run(admission: &NodeAdmission<'_>, call: &DialNewServerArgs,
         let (leader, mut members) = catch_up::wait_until_caught_up(node, name.as_str(), session).await?;
         if matches!(place, JoinKind::New { .. }) {
             (members, _) =
-                catch_up::promote_needed_voters(node, name.as_str(), leader, members, |_| true, session).await?;
+                catch_up::promote_needed_voters(node, name.as_str(), (leader, members), |_| true, session).await?;
         }
         Ok::<_, Failure>(members)
     };
@@ -128,17 +127,13 @@ impl InvitationFlow<'_> {
     /// Admits the server that the operator confirms, sends it the answer, and returns its node id.
     async fn admit_applicant(&self, lifetime: Duration) -> Result<u64> {
         let confirmed = timeout(lifetime, self.confirm_applicant()).await.map_err(|_| Failure::InvitationExpired)??;
-        let applicant = confirmed.applicant.clone().unwrap_or_default();
+        let InviteResponse { applicant, node, .. } = confirmed;
         let key = self.request.borrow().key.clone();
-        let accept = v1::AcceptApplicantRequest {
-            key,
-            applicant: confirmed.applicant,
-            node: confirmed.node,
-            ..Default::default()
-        };
+        let accept = v1::AcceptApplicantRequest { key, applicant: applicant.clone(), node, ..Default::default() };
+        let applicant = applicant.unwrap_or_default();
         let (id, mut answer) = self.admission.assign_node_id(accept, Some(&self.host)).await?;
         self.admission.sign_certificates(&applicant, id, &mut answer)?;
-        self.admission.record_country_and_leases(&applicant, id, &answer).await?;
+        self.admission.register(&applicant, id, &answer).await?;
         self.request.send_modify(|request| {
             // A host of 0.4.0 has kept its part of the answer, and refuses a field that it does not know.
             if answer.joined.is_some() {

@@ -2,11 +2,11 @@
 //! output, and a command that somebody runs on the new server.
 
 use super::admission::{JoinKind, NodeAdmission};
-use super::catch_up::wait_for_root_key;
-use super::invite::DialNewServerArgs;
-use super::removal::{ForcedRemovalArgs, RemoveArgs};
-use super::request_file::{RequestFile, RequestFileArgs};
-use super::{catch_up, change, find_node_to_remove, invite, removal, request_file, warn_of_outbox};
+use super::catch_up::{self, wait_for_root_key};
+use super::invite::{self, DialNewServerArgs};
+use super::removal::{self, ForcedRemovalArgs, RemoveArgs};
+use super::request_file::{self, RequestFile, RequestFileArgs};
+use super::{change, find_node_to_remove, warn_of_outbox};
 use crate::certificates::ca::CaArgs;
 use crate::certificates::leaving_server::{LeavingCertificates, warn_if_own_certificate};
 use crate::certificates::operator_certificate;
@@ -110,12 +110,8 @@ pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit>
             }
         }
         let named_there = files.as_ref().and_then(|files| files.applicant.country.parse().ok());
-        let country = args
-            .country
-            .clone()
-            .with_default_country(named_there)
-            .choose_country(name.as_str(), country_prompt(session), session)
-            .await?;
+        let country = args.country.clone().with_default_country(named_there);
+        let country = country.choose_country(name.as_str(), country_prompt(session), session).await?;
         let place = JoinKind::New { keyed: !args.off_site };
         let ca = &args.ca.open_for_signing(session)?;
         let admission = NodeAdmission { session, ca, name, join_kind: place, country };
@@ -129,11 +125,8 @@ pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit>
     let (cluster, label) = session.admin_cluster_and_label()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let (leader, members) = leader_and_members(&cluster).await?;
-    let request = CreateJoinTokenRequest {
-        keyed: !args.off_site,
-        voter: args.voter,
-        lifetime_ms: args.hours.saturating_mul(HOUR_MS),
-    };
+    let lifetime_ms = args.hours.saturating_mul(HOUR_MS);
+    let request = CreateJoinTokenRequest { keyed: !args.off_site, voter: args.voter, lifetime_ms };
     let created = leader.create_join_token(request).await?;
     session.out.print_report(&token_report(session, &created.token, created.not_after_ms, &members))?;
     session.note(text!("cli-token-once"));
@@ -146,10 +139,9 @@ fn check_matches_request(node: &NodeStanding, args: &AddArgs) -> Result<()> {
     if node.keyed == args.off_site {
         differences.add(text!("install-other-purpose", is = if node.keyed { "unit" } else { "off-site" }));
     }
-    args.country
-        .given_country()
-        .into_iter()
-        .for_each(|country| differences.add_if_different("--country", &node.country, country));
+    if let Some(country) = args.country.given_country() {
+        differences.add_if_different("--country", &node.country, country);
+    }
     if node.standing() == Standing::Leaving {
         differences.add(text!("install-is-leaving", name = node.name));
     }
@@ -194,9 +186,8 @@ pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Resu
             replace_by_invitation(args, old, removal, &label, session).await
         } else {
             args.haste.refuse_if_given()?;
-            let certificates =
-                ReplacedServerCertificates::find_and_print(session, old, &members, args.ca.open_for_listing().as_ref())
-                    .await?;
+            let ca = args.ca.open_for_listing();
+            let certificates = ReplacedCertificates::find(session, old, &members, ca.as_ref()).await?;
             let ReplaceArgs { old: node, reason, hours, confirm, .. } = args;
             create_reinit_token(ReinitArgs { node, reason, hours, confirm }, session).await?;
             certificates.revoke_or_advise(session).await
@@ -240,18 +231,11 @@ async fn replace_by_invitation(
     let ca = args.ca.open_for_signing(session)?;
     let locks = block_unlocking(session, old).await?;
     let replaced = async {
-        let place = JoinKind::Replacement {
-            old: Box::new(old.clone()),
-            reason: args.reason.clone(),
-            verdicts: locks.json_head(),
-        };
+        let reason = args.reason.clone();
+        let place = JoinKind::Replacement { old: Box::new(old.clone()), reason, verdicts: locks.json_head() };
         let admission = NodeAdmission { session, ca: &ca, name, join_kind: place, country };
-        locks
-            .undo_if_removal_failed(
-                session,
-                invite::run(&admission, &args.call, Duration::from_hours(args.hours)).await,
-            )
-            .await?;
+        let joined = invite::run(&admission, &args.call, Duration::from_hours(args.hours)).await;
+        locks.undo_if_removal_failed(session, joined).await?;
         if let Some(context) = &exchanged {
             let name =
                 operator_certificate::choose_certificate_name(&ca, operator_certificate::context_directory(context))?;
@@ -270,7 +254,7 @@ async fn replace_by_invitation(
     let (cluster, version) = replaced.await.inspect_err(|_| certificates.print_revoke_hint(session))?;
     change::wait_until_complete(&cluster, session, version, &certificates).await?;
     certificates.revoke(session).await?;
-    locks.unlock_verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
+    locks.print_verdicts(session);
     wait_for_root_key(|_| old.keyed, session).await
 }
 
@@ -307,17 +291,13 @@ async fn replace_by_request_file(
     warn_of_outbox(session, members, old);
     let is_immediate = false;
     removal::print_files_at_risk(session, old, is_immediate).await?;
-    let certificates = ReplacedServerCertificates::find_and_print(session, old, members, Some(ca)).await?;
+    let certificates = ReplacedCertificates::find(session, old, members, Some(ca)).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
     let place = JoinKind::Replacement { old: Box::new(old.clone()), reason: args.reason, verdicts: Object::default() };
     let (report, has_changed) =
         request_file::run(&NodeAdmission { session, ca, name, join_kind: place, country }, files, lifetime).await?;
     session.report_change(report, has_changed)?;
-    block_unlocking(session, old)
-        .await?
-        .unlock_verdict_lines(session)
-        .iter()
-        .for_each(|verdict| session.print_hint(verdict));
+    block_unlocking(session, old).await?.print_verdicts(session);
     certificates.revoke_or_advise(session).await
 }
 
@@ -335,13 +315,9 @@ async fn finish_replacement(
     if certificates.certificates.is_empty() {
         return Ok(false);
     }
-    let certificates = ReplacedServerCertificates::new(certificates, old, members, session);
+    let certificates = ReplacedCertificates::new(certificates, old, members, session);
     let revoke_now = certificates.revoke_now;
-    block_unlocking(session, old)
-        .await?
-        .unlock_verdict_lines(session)
-        .iter()
-        .for_each(|verdict| session.print_hint(verdict));
+    block_unlocking(session, old).await?.print_verdicts(session);
     certificates.revoke_or_advise(session).await.map(|_| revoke_now)
 }
 
@@ -366,13 +342,13 @@ fn refuse_wrong_request(
 
 /// The certificates of a replaced server, for a command that ends before the new node starts. An old server that still works
 /// keeps its certificates until then, and so does the caller, who has more steps to do.
-struct ReplacedServerCertificates {
+struct ReplacedCertificates {
     certificates: LeavingCertificates,
     revoke_now: bool,
 }
 
-impl ReplacedServerCertificates {
-    async fn find_and_print(
+impl ReplacedCertificates {
+    async fn find(
         session: &Session,
         old: &NodeStanding,
         members: &GetMembersResponse,
@@ -381,17 +357,13 @@ impl ReplacedServerCertificates {
         Ok(Self::new(LeavingCertificates::find(session, vec![old.clone()], ca).await?, old, members, session))
     }
 
-    fn new(
-        certificates: LeavingCertificates,
-        old: &NodeStanding,
-        members: &GetMembersResponse,
-        session: &Session,
-    ) -> Self {
-        let revoke_now = !is_reachable(members, old) && !certificates.includes_own_certificate(session);
+    /// Prints the certificates if they are to be revoked now.
+    fn new(leaving: LeavingCertificates, old: &NodeStanding, members: &GetMembersResponse, session: &Session) -> Self {
+        let revoke_now = !is_reachable(members, old) && !leaving.includes_own_certificate(session);
         if revoke_now {
-            certificates.print_list(session);
+            leaving.print_list(session);
         }
-        Self { certificates, revoke_now }
+        Self { certificates: leaving, revoke_now }
     }
 
     /// Revokes the certificates, or says how to do that later.
@@ -429,18 +401,13 @@ pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> 
     let is_immediate = false;
     removal::print_files_at_risk(session, node, is_immediate).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &node.name, &label)?;
-    let request = PlanReplacementRequest {
-        node_id: node.node_id,
-        reason: args.reason,
-        lifetime_ms: args.hours.saturating_mul(HOUR_MS),
-    };
+    let lifetime_ms = args.hours.saturating_mul(HOUR_MS);
+    let request = PlanReplacementRequest { node_id: node.node_id, reason: args.reason, lifetime_ms };
     let locks = block_unlocking(session, node).await?;
-    let planned = locks
-        .undo_if_removal_failed(session, leader.plan_replacement(request).await.map_err(Failure::from_admin_error))
-        .await?;
-    session.out.print_report(
-        &locks.add_to_report(session, token_report(session, &planned.token, planned.not_after_ms, &members)),
-    )?;
+    let planned = leader.plan_replacement(request).await.map_err(Failure::from_admin_error);
+    let planned = locks.undo_if_removal_failed(session, planned).await?;
+    let report = token_report(session, &planned.token, planned.not_after_ms, &members);
+    session.out.print_report(&locks.add_to_report(session, report))?;
     session.note(text!("cli-token-once"));
     session.note(text!("member-old-stays", old = node.name));
     Ok(Exit::Done)
@@ -450,10 +417,8 @@ pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> 
 fn token_report(session: &Session, token: &str, not_after_ms: i64, members: &GetMembersResponse) -> Report {
     let lang = session.out.lang;
     let leader = members.nodes.iter().find(|node| node.node_id == members.leader_id);
-    let peer = leader
-        .map(|node| node.peer_address.as_str())
-        .filter(|address| invite::is_shell_safe(address))
-        .unwrap_or("HOST:PORT");
+    let peer = leader.map(|node| node.peer_address.as_str());
+    let peer = peer.filter(|address| invite::is_shell_safe(address)).unwrap_or("HOST:PORT");
     let command = format!(
         "plantaod join --config /etc/plantao/plantaod.toml --peer {peer} --token-file TOKEN --certificate new.crt --key new.key"
     );

@@ -21,17 +21,15 @@ mod view;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
-use crate::monitoring::status;
-use crate::monitoring::status::ClusterStatus;
+use crate::monitoring::status::{self, ClusterStatus, StatusFormatter};
 use crate::session::Session;
 use crate::session::members::{find_node, is_reachable, leader_and_members};
-use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{GetMembersResponse, MemberChange, NodeStanding, Standing};
 use plantao_text::{Phrase, text};
 use std::collections::BTreeMap;
-use view::{MemberFormatter, MembershipOverview};
+use view::MembershipOverview;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum MemberCommand {
@@ -70,22 +68,18 @@ pub(crate) struct ShowArgs {
 pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exit> {
     match command {
         MemberCommand::List(args) => {
-            let (cluster, label) = session.admin_cluster_and_label()?;
-            let overview = fetch_membership(&cluster, session).await?;
-            session.print_list(&overview.list_report(&member_formatter(session, &label), args.all))
+            let (overview, label) = fetch_membership(session).await?;
+            session.print_list(&overview.list_report(&StatusFormatter::new(session, &label), args.all))
         }
         MemberCommand::Show(args) => {
-            let (cluster, label) = session.admin_cluster_and_label()?;
-            let overview = fetch_membership(&cluster, session).await?;
+            let (overview, label) = fetch_membership(session).await?;
             let node = find_node(&overview.members, &args.node)?.node_id;
-            session.print_result(&overview.member_report(&member_formatter(session, &label), node))
+            session.print_result(&overview.member_report(&StatusFormatter::new(session, &label), node))
         }
         MemberCommand::Add(args) => join::add_member(args, session).await,
         MemberCommand::Diff => {
-            let (cluster, label) = session.admin_cluster_and_label()?;
-            session.print_result(
-                &fetch_membership(&cluster, session).await?.diff_report(&member_formatter(session, &label)),
-            )
+            let (overview, label) = fetch_membership(session).await?;
+            session.print_result(&overview.diff_report(&StatusFormatter::new(session, &label)))
         }
         MemberCommand::Promote(args) => change::change_role(args, Standing::Voter, session).await,
         MemberCommand::Demote(args) => change::change_role(args, Standing::Learner, session).await,
@@ -95,27 +89,23 @@ pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exi
     }
 }
 
-fn member_formatter<'a>(session: &'a Session, label: &'a str) -> MemberFormatter<'a> {
-    MemberFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms: time::now_ms() }
-}
-
-/// The leader's members. With `--stale`, the command needs no leader.
-async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<MembershipOverview> {
+/// Returns the leader's members, and the context's label. With `--stale`, the command needs no leader.
+async fn fetch_membership(session: &Session) -> Result<(MembershipOverview, String)> {
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let members = match session.global.stale {
-        true => newest_members(cluster).await?,
-        false => leader_and_members(cluster).await.map(|(_, members)| members)?,
+        true => newest_members(&cluster).await?,
+        false => leader_and_members(&cluster).await.map(|(_, members)| members)?,
     };
-    let statuses = status::poll_status(cluster).await;
+    let statuses = status::poll_status(&cluster).await;
     let steps = Vec::from_iter(members.steps.iter().map(|step| MemberChange { node_id: step.node_id, to: step.to }));
     let spare = |changes: &[MemberChange]| {
-        ClusterStatus::merge(&statuses)
-            .and_then(|status| status.with_member_changes(changes).failure_margin())
-            .unwrap_or(0)
+        let after = ClusterStatus::merge(&statuses).map(|status| status.with_member_changes(changes));
+        after.and_then(|status| status.failure_margin()).unwrap_or(0)
     };
     let (may_lose, may_lose_after) = (spare(&[]), spare(&steps));
     let statuses = statuses.into_iter().filter_map(|probe| probe.answer.ok());
     let versions: BTreeMap<u64, String> = statuses.map(|status| (status.node_id, status.version)).collect();
-    Ok(MembershipOverview { members, versions, may_lose, may_lose_after })
+    Ok((MembershipOverview { members, versions, may_lose, may_lose_after }, label))
 }
 
 /// The members as the leader has them, or else the node with the latest term and layout.
@@ -123,10 +113,9 @@ async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse> {
     let responses = futures_util::future::join_all(cluster.admin_nodes().iter().map(AdminNode::get_members)).await;
     let why =
         responses.iter().find_map(|answer| answer.as_ref().err().map(|error| error_chain(error))).unwrap_or_default();
-    let answers = responses.into_iter().flatten();
-    answers
-        .max_by_key(|one| (one.term, one.leader_id == one.node_id, one.layout_version))
-        .ok_or(Failure::Connect { why })
+    let newest =
+        responses.into_iter().flatten().max_by_key(|it| (it.term, it.leader_id == it.node_id, it.layout_version));
+    newest.ok_or(Failure::Connect { why })
 }
 
 /// As [`find_node`], for a command that removes a node. A repeated command means the node of that name that is leaving, and never its

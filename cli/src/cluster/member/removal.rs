@@ -1,10 +1,10 @@
 //! Removes a node. A reachable node stays until other nodes have its files. The operator first sees which files rely on the node.
 
-use super::change::{self, current_status};
-use super::{find_node_to_remove, warn_of_outbox};
+use super::{change, find_node_to_remove, warn_of_outbox};
 use crate::certificates::leaving_server::{LeavingCertificates, warn_if_own_certificate};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
+use crate::monitoring::status::ClusterStatus;
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{ConfirmationSubject, Session};
 use clap::Args;
@@ -48,10 +48,7 @@ impl ForcedRemovalArgs {
 
     /// Refuses these flags, for a command that ends before the node leaves.
     pub(super) fn refuse_if_given(&self) -> Result<()> {
-        if self.is_given() {
-            return Err(Failure::bad_value("--now", Phrase("cli-needs-invite").local()));
-        }
-        Ok(())
+        if self.is_given() { Err(Failure::bad_value("--now", Phrase("cli-needs-invite").local())) } else { Ok(()) }
     }
 
     /// Shows the files that rely on `node`, and asks before any is lost. Returns the request that removes the node.
@@ -70,12 +67,8 @@ impl ForcedRemovalArgs {
             return Err(Failure::NeedsConfirmation { flag: "--accept-loss".into() });
         }
         let changes = vec![MemberChange { node_id: node.node_id, to: Standing::Removed.into() }];
-        Ok(ChangeMembersRequest {
-            changes,
-            at_once: is_immediate,
-            accept_loss: is_loss || self.accept_loss,
-            ..Default::default()
-        })
+        let accept_loss = is_loss || self.accept_loss;
+        Ok(ChangeMembersRequest { changes, at_once: is_immediate, accept_loss, ..Default::default() })
     }
 }
 
@@ -127,9 +120,8 @@ pub(super) async fn find_leaving_certificates(
 /// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
 pub(super) async fn refuse_removing_relay(session: &Session, node: &NodeStanding) -> Result<()> {
     if node.standing() != Standing::Leaving
-        && current_status(&session.admin_cluster()?)
-            .await
-            .is_some_and(|now| now.critical_relays().iter().any(|relay| relay.name == node.name))
+        && let Some(now) = ClusterStatus::poll(&session.admin_cluster()?).await
+        && now.critical_relays().iter().any(|relay| relay.name == node.name)
     {
         return Err(Failure::bad_value("NODE", text!("cli-units-reach-each-other", name = node.name)));
     }

@@ -110,11 +110,8 @@ pub(super) async fn run(
     let cluster = session.admin_cluster()?;
     let (leader, members) = leader_and_members(&cluster).await?;
     check_node_trusts_ca(ca, &leader).await?;
-    let code = confirmation_code(
-        [&applicant.request_pem, &applicant.page_request_pem],
-        &applicant.peer_address,
-        &applicant.hosts,
-    );
+    let Applicant { request_pem, page_request_pem, peer_address, hosts, .. } = applicant;
+    let code = confirmation_code([request_pem, page_request_pem], peer_address, hosts);
     session.hint(text!("install-request-is-from", name, address = applicant.peer_address, code));
 
     let answered_node = files.answered_node(session).await?;
@@ -179,7 +176,7 @@ async fn ensure_answer(
     };
     let own_answer = answered_node.and_then(|node| files.matching_answer(node));
     if let Some((id, answer)) = answered_node.zip(own_answer).filter(|_| expiring.iter().any(is_current)) {
-        return Ok((id, admission.record_country_and_leases(applicant, id, answer).await?, answer.clone()));
+        return Ok((id, admission.register(applicant, id, answer).await?, answer.clone()));
     }
 
     let request = AcceptApplicantRequest {
@@ -190,15 +187,15 @@ async fn ensure_answer(
     };
     let (id, mut answer) = admission.assign_node_id(request, None).await?;
     match own_answer {
-        Some(ApplyResponse { certificate_pem, page_certificate_pem, .. }) => {
-            (answer.certificate_pem, answer.page_certificate_pem) =
-                (certificate_pem.clone(), page_certificate_pem.clone());
+        Some(own) => {
+            answer.certificate_pem.clone_from(&own.certificate_pem);
+            answer.page_certificate_pem.clone_from(&own.page_certificate_pem);
         }
         None => admission.sign_certificates(applicant, id, &mut answer)?,
     }
     answer.new_node_certificate_pem = ca.sign_request(&applicant.request_pem, &new_node, now)?.certificate_pem;
     // The cluster knows every answer that exists.
-    admission.record_country_and_leases(applicant, id, &answer).await?;
+    admission.register(applicant, id, &answer).await?;
     answer.save(&files.out).map_err(|source| Failure::WriteFile { path: files.out.clone(), source })?;
     Ok((id, true, answer))
 }

@@ -1,7 +1,8 @@
 //! Fixed responses: three healthy members and a learner, and a membership change that is half done.
 
-use super::view::{MemberFormatter, MembershipOverview};
+use super::view::MembershipOverview;
 use crate::golden::{SAMPLE_TIME_MS, zone};
+use crate::monitoring::status::StatusFormatter;
 use crate::output::Report;
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Standing, StepState};
@@ -81,9 +82,9 @@ fn members_during_change() -> GetMembersResponse {
     members
 }
 
-fn with_formatter<T>(lang: Lang, show: impl FnOnce(&MemberFormatter<'_>) -> T) -> T {
+fn with_formatter<T>(lang: Lang, show: impl FnOnce(&StatusFormatter<'_>) -> T) -> T {
     let zone = zone();
-    show(&MemberFormatter { lang, zone: &zone, label: "PRODUÇÃO", now_ms: SAMPLE_TIME_MS })
+    show(&StatusFormatter { lang, zone: &zone, label: "PRODUÇÃO", now_ms: SAMPLE_TIME_MS })
 }
 
 const WITHOUT_REMOVED: bool = false;

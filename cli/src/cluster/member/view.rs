@@ -1,14 +1,14 @@
 //! Members as tables and as JSON. These are pure functions of the leader's response.
 
 use super::role_word;
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::monitoring::status::StatusFormatter;
+use crate::output::{Cell, Report, Table, Tone, or_dash};
 use crate::session::ids;
 use crate::time;
-use crate::time::Zone;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Standing, StepState};
-use plantao_text::{Phrase, Text, text};
+use plantao_text::{Phrase, text};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Entries that a healthy follower may lack at any moment.
@@ -22,14 +22,6 @@ pub(super) fn is_up_to_date(node: &NodeStanding) -> bool {
     node.lag_entries.is_some_and(|lag| lag == 0 || (lag <= BEHIND_ENTRIES && is_recent))
 }
 
-pub(super) struct MemberFormatter<'a> {
-    pub(super) lang: Lang,
-    pub(super) zone: &'a Zone,
-    /// The context's name for this cluster.
-    pub(super) label: &'a str,
-    pub(super) now_ms: i64,
-}
-
 /// One node's view of the members, and the version that each node reports.
 pub(super) struct MembershipOverview {
     pub(super) members: GetMembersResponse,
@@ -40,8 +32,8 @@ pub(super) struct MembershipOverview {
     pub(super) may_lose_after: usize,
 }
 
-fn step_wait_reason(step: &MemberStep) -> Text {
-    match step.state() {
+fn describe_step(step: &MemberStep, lang: Lang) -> String {
+    let waits = match step.state() {
         StepState::Next => text!("member-waits-next"),
         StepState::CatchingUp => text!("member-waits-catching-up", lag = step.lag_entries),
         StepState::Silent => text!("member-waits-silent"),
@@ -50,7 +42,8 @@ fn step_wait_reason(step: &MemberStep) -> Text {
         StepState::Copying => text!("member-waits-copying", files = step.files),
         StepState::OnlyCopy => text!("member-waits-only-copy", files = step.files),
         StepState::Later | StepState::Unspecified => text!("member-waits-later"),
-    }
+    };
+    say!(lang, "member-waits", to = role_word(step.to()), waits)
 }
 
 /// Each step in a few words: `moema: → voter (under way)`.
@@ -59,11 +52,7 @@ pub(super) fn describe_steps(members: &GetMembersResponse, lang: Lang) -> Vec<St
         let node = members.nodes.iter().find(|node| node.node_id == id);
         node.map_or_else(|| id.to_string(), |node| node.name.clone())
     };
-    let describe = |step: &MemberStep| {
-        let waits = text!("member-waits", to = role_word(step.to()), waits = step_wait_reason(step));
-        format!("{}: {}", name(step.node_id), lang.say(waits))
-    };
-    members.steps.iter().map(describe).collect()
+    members.steps.iter().map(|step| format!("{}: {}", name(step.node_id), describe_step(step, lang))).collect()
 }
 
 fn state_name(state: StepState) -> &'static str {
@@ -90,48 +79,45 @@ fn standing_name(standing: Standing) -> &'static str {
 
 impl MembershipOverview {
     /// Lists the members. With `all`, removed nodes are included.
-    pub(super) fn list_report(&self, formatter: &MemberFormatter<'_>, all: bool) -> Report {
+    pub(super) fn list_report(&self, formatter: &StatusFormatter<'_>, all: bool) -> Report {
         let shown = |node: &&NodeStanding| all || node.standing() != Standing::Removed || node.member;
         let nodes: Vec<&NodeStanding> = self.members.nodes.iter().filter(shown).collect();
-        let columns = vec![
-            Column::number(Phrase("id")),
-            Column::left(Phrase("node")),
-            Column::left(Phrase("role")),
-            Column::left(Phrase("state")),
-            Column::number(Phrase("lag")),
-            Column::number(Phrase("contact")),
-            Column::left(Phrase("site")),
-            Column::left(Phrase("medium")),
-            Column::number(Phrase("copies")),
-            Column::left(Phrase("country")).only_if_wide(),
-            Column::left(Phrase("version")).only_if_wide(),
-            Column::left(Phrase("address")).only_if_wide(),
-        ];
-        let rows = nodes.iter().map(|node| self.row(node, formatter)).collect();
-        let table =
-            Table::new(columns, rows).with_footer(self.footer(formatter.lang)).with_title(self.title(formatter));
+        let lang = formatter.lang;
+        let table = Table::of(&nodes)
+            .number(Phrase("id"), |node| node.node_id.to_string())
+            .left(Phrase("node"), |node| Cell::marked(&node.name, self.state_cell(node, lang).tone))
+            .left(Phrase("role"), |node| self.role_text(node, lang))
+            .left(Phrase("state"), |node| self.state_cell(node, lang).text)
+            .number(Phrase("lag"), |node| self.lag_text(node, lang))
+            .number(Phrase("contact"), |node| format_last_contact(node))
+            .left(Phrase("site"), |node| &node.site)
+            .left(Phrase("medium"), |node| &node.medium)
+            .number(Phrase("copies"), |node| format_copies(node))
+            .wide(Phrase("country"), |node| &node.country)
+            .wide(Phrase("version"), |node| or_dash(self.versions.get(&node.node_id)))
+            .wide(Phrase("address"), |node| &node.peer_address)
+            .with_footer(self.footer(lang))
+            .with_title(self.title(formatter));
         let items = nodes.iter().map(|node| self.member_json(node));
         Report::many("member_list", "members", items, table).with_head(self.json_head())
     }
 
-    pub(super) fn member_report(&self, formatter: &MemberFormatter<'_>, id: u64) -> Report {
+    pub(super) fn member_report(&self, formatter: &StatusFormatter<'_>, id: u64) -> Report {
         let lang = formatter.lang;
         let node = self.members.nodes.iter().find(|node| node.node_id == id).cloned().unwrap_or_default();
-        let (state, tone) = self.state_and_tone(&node, lang);
-        let dash = || "–".to_owned();
-        let moment = |ms: i64| if ms == 0 { dash() } else { formatter.zone.format_minute(ms, lang) };
+        let moment = |ms: i64| or_dash((ms != 0).then(|| formatter.zone.format_minute(ms, lang)));
         let mut fields: Vec<(Phrase, Cell)> = vec![
             (Phrase("node"), node.name.as_str().into()),
             (Phrase("id"), node.node_id.to_string().into()),
             (Phrase("role"), self.role_text(&node, lang).into()),
-            (Phrase("state"), Cell { text: state, tone }),
+            (Phrase("state"), self.state_cell(&node, lang)),
             (Phrase("lag"), self.lag_text(&node, lang).into()),
             (Phrase("contact"), format_last_contact(&node).into()),
             (Phrase("site"), node.site.as_str().into()),
             (Phrase("country"), node.country.as_str().into()),
             (Phrase("medium"), node.medium.as_str().into()),
             (Phrase("copies"), format_copies(&node).into()),
-            (Phrase("version"), self.version_text(&node).into()),
+            (Phrase("version"), or_dash(self.versions.get(&node.node_id)).into()),
             (Phrase("address"), node.peer_address.as_str().into()),
             (Phrase("start"), moment(node.joined_ms).into()),
         ];
@@ -145,7 +131,7 @@ impl MembershipOverview {
     }
 
     /// The members as they are, and as they will be once the change in progress is done.
-    pub(super) fn diff_report(&self, formatter: &MemberFormatter<'_>) -> Report {
+    pub(super) fn diff_report(&self, formatter: &StatusFormatter<'_>) -> Report {
         let lang = formatter.lang;
         let is = |node: &NodeStanding| if node.voter { Standing::Voter } else { Standing::Learner };
         let after = |node: &NodeStanding| {
@@ -176,15 +162,10 @@ impl MembershipOverview {
             .left(Phrase("role"), |node| lang.localize(role_word(is(node))))
             .left(Phrase("outcome"), |node| match role_word(after(node)) {
                 then if then == role_word(is(node)) => Cell::from("="),
-                then => Cell {
-                    text: format!("→ {}", lang.localize(then)),
-                    tone: if then == Phrase("removed") { Tone::Bad } else { Tone::Warn },
-                },
+                then @ Phrase("removed") => Cell::new(format!("→ {}", lang.localize(then)), Tone::Bad),
+                then => Cell::new(format!("→ {}", lang.localize(then)), Tone::Warn),
             })
-            .left(Phrase("state"), |node| {
-                let (state, _) = self.state_and_tone(node, lang);
-                state
-            })
+            .left(Phrase("state"), |node| self.state_cell(node, lang).text)
             .left(Phrase("site"), |node| &node.site)
             .with_footer(footer)
             .with_title(self.title(formatter));
@@ -207,15 +188,9 @@ impl MembershipOverview {
         Report::many("member_diff", "members", items, table).with_head(head)
     }
 
-    fn title(&self, formatter: &MemberFormatter<'_>) -> String {
-        format!(
-            "{}: {} ({}){} · {}",
-            formatter.lang.localize(Phrase("cluster")),
-            self.members.cluster_name,
-            ids::hex(&self.members.cluster_id).chars().take(8).collect::<String>(),
-            crate::output::context_title_suffix(&self.members.cluster_name, formatter.label),
-            formatter.zone.format_second(formatter.now_ms, formatter.lang),
-        )
+    fn title(&self, formatter: &StatusFormatter<'_>) -> String {
+        let id: String = ids::hex(&self.members.cluster_id).chars().take(8).collect();
+        formatter.title(&self.members.cluster_name, &id)
     }
 
     fn voter_count(&self) -> usize {
@@ -244,13 +219,12 @@ impl MembershipOverview {
                 files: u64 = step.files,
             }
         };
-        let voters = self.voter_count();
         object! {
             cluster_name: &str = &self.members.cluster_name,
             cluster_id: String = ids::hex(&self.members.cluster_id),
             leader_id: Option<u64> = (self.members.leader_id != 0).then_some(self.members.leader_id),
             layout_version: u32 = self.members.layout_version,
-            voters: usize = voters,
+            voters: usize = self.voter_count(),
             may_lose: usize = self.may_lose,
             steps: Vec<Object> = self.members.steps.iter().map(step).collect(),
             replace_silent_after_ms: u64 = self.members.replace_silent_after_ms,
@@ -261,14 +235,11 @@ impl MembershipOverview {
         object! {
             node_id: u64 = node.node_id,
             name: &str = &node.name,
-            role: &str = if !node.member {
-                "none"
-            } else if node.node_id == self.members.leader_id {
-                "leader"
-            } else if node.voter {
-                "voter"
-            } else {
-                "learner"
+            role: &str = match (node.member, node.voter) {
+                (false, _) => "none",
+                _ if node.node_id == self.members.leader_id => "leader",
+                (true, true) => "voter",
+                (true, false) => "learner",
             },
             standing: &str = standing_name(node.standing()),
             site: &str = &node.site,
@@ -290,34 +261,30 @@ impl MembershipOverview {
         }
     }
 
-    fn role_text(&self, node: &NodeStanding, lang: Lang) -> String {
+    fn role_text(&self, node: &NodeStanding, lang: Lang) -> &'static str {
         match (node.member, node.voter) {
-            (true, _) if node.node_id == self.members.leader_id => lang.localize(Phrase("role-leader")).to_owned(),
-            (true, true) => lang.localize(Phrase("role-voter")).to_owned(),
-            (true, false) => lang.localize(Phrase("role-learner")).to_owned(),
-            (false, _) => "–".to_owned(),
+            (true, _) if node.node_id == self.members.leader_id => lang.localize(Phrase("role-leader")),
+            (true, true) => lang.localize(Phrase("role-voter")),
+            (true, false) => lang.localize(Phrase("role-learner")),
+            (false, _) => "–",
         }
     }
 
     /// Returns the node's pending step, or else its state.
-    fn state_and_tone(&self, node: &NodeStanding, lang: Lang) -> (String, Tone) {
+    fn state_cell(&self, node: &NodeStanding, lang: Lang) -> Cell {
         if let Some(step) = self.members.steps.iter().find(|step| step.node_id == node.node_id) {
-            let waits = text!("member-waits", to = role_word(step.to()), waits = step_wait_reason(step));
-            return (lang.say(waits), Tone::Warn);
+            return Cell::new(describe_step(step, lang), Tone::Warn);
         }
-        let word = |word| lang.localize(word).to_owned();
-        let leads = node.node_id == self.members.leader_id;
         let knows = self.members.leader_id == self.members.node_id && self.members.leader_id != 0;
-        match node {
-            _ if !node.member && node.standing() == Standing::Removed => (lang.say(Phrase("removed")), Tone::Plain),
-            _ if leads => (word(Phrase("state-active")), Tone::Good),
-            _ if !knows => ("–".to_owned(), Tone::Plain),
-            _ if node.last_contact_ms.is_none_or(|silent| silent > SILENT_MS) => {
-                (word(Phrase("state-silent")), Tone::Bad)
-            }
-            _ if !is_up_to_date(node) => (word(Phrase("state-behind")), Tone::Warn),
-            _ => (word(Phrase("state-up-to-date")), Tone::Good),
-        }
+        let (word, tone) = match node {
+            _ if !node.member && node.standing() == Standing::Removed => (Phrase("removed"), Tone::Plain),
+            _ if node.node_id == self.members.leader_id => (Phrase("state-active"), Tone::Good),
+            _ if !knows => return "–".into(),
+            _ if node.last_contact_ms.is_none_or(|silent| silent > SILENT_MS) => (Phrase("state-silent"), Tone::Bad),
+            _ if !is_up_to_date(node) => (Phrase("state-behind"), Tone::Warn),
+            _ => (Phrase("state-up-to-date"), Tone::Good),
+        };
+        Cell::phrase(lang, word, tone)
     }
 
     fn lag_text(&self, node: &NodeStanding, lang: Lang) -> String {
@@ -330,33 +297,6 @@ impl MembershipOverview {
             (None, _) => "–".to_owned(),
         }
     }
-
-    fn version_text(&self, node: &NodeStanding) -> String {
-        self.versions.get(&node.node_id).cloned().unwrap_or_else(|| "–".to_owned())
-    }
-
-    fn row(&self, node: &NodeStanding, formatter: &MemberFormatter<'_>) -> Vec<Cell> {
-        let (state, tone) = self.state_and_tone(node, formatter.lang);
-        let mark = match tone {
-            Tone::Good | Tone::Plain => '●',
-            Tone::Warn | Tone::Provisional => '▲',
-            Tone::Bad => '■',
-        };
-        vec![
-            node.node_id.to_string().into(),
-            Cell { text: format!("{mark} {}", node.name), tone },
-            self.role_text(node, formatter.lang).into(),
-            state.into(),
-            self.lag_text(node, formatter.lang).into(),
-            format_last_contact(node).into(),
-            node.site.as_str().into(),
-            node.medium.as_str().into(),
-            format_copies(node).into(),
-            node.country.as_str().into(),
-            self.version_text(node).into(),
-            node.peer_address.as_str().into(),
-        ]
-    }
 }
 
 fn format_last_contact(node: &NodeStanding) -> String {
@@ -368,8 +308,5 @@ fn format_last_contact(node: &NodeStanding) -> String {
 }
 
 fn format_copies(node: &NodeStanding) -> String {
-    if node.expected_chunks == 0 {
-        return "–".to_owned();
-    }
-    format!("{}/{}", node.received_chunks, node.expected_chunks)
+    or_dash((node.expected_chunks != 0).then(|| format!("{}/{}", node.received_chunks, node.expected_chunks)))
 }

@@ -4,10 +4,9 @@
 pub(crate) mod recover;
 
 use crate::exit::Exit;
-use crate::failure::{Failure, Result};
-use crate::monitoring::status;
-use crate::monitoring::status::StatusProbe;
-use crate::output::{Cell, Report, Table, Tone};
+use crate::failure::Result;
+use crate::monitoring::status::{self, StatusProbe};
+use crate::output::{Cell, Report, Table, Tone, or_dash};
 use crate::session::Session;
 use clap::Subcommand;
 use plantao_json::object;
@@ -87,10 +86,8 @@ impl QuorumOverview {
 
     /// Returns the reachable node with the latest entry, from which a quorum recovery would start.
     fn most_up_to_date_survivor(&self) -> Option<&QuorumMember> {
-        self.nodes
-            .values()
-            .filter(|node| node.last_log_index.is_some())
-            .max_by_key(|node| (node.last_log_index, node.voter))
+        let answering = self.nodes.values().filter(|node| node.last_log_index.is_some());
+        answering.max_by_key(|node| (node.last_log_index, node.voter))
     }
 
     fn report(&self, lang: Lang) -> Report {
@@ -114,19 +111,20 @@ impl QuorumOverview {
             last_known_index: u64 = self.highest_known_index,
             latest_node: Option<&String> = self.most_up_to_date_survivor().map(|node| &node.name),
         };
-        let number = |value: Option<u64>| value.map_or_else(|| "–".to_owned(), |value| value.to_string());
         let nodes = Vec::from_iter(&self.nodes);
         let table = Table::of(&nodes)
-            .left(Phrase("node"), |(id, node)| Cell {
-                text: format!("{} ({id})", node.name),
-                tone: if node.last_log_index.is_some() { Tone::Plain } else { Tone::Bad },
+            .left(Phrase("node"), |(id, node)| {
+                Cell::new(
+                    format!("{} ({id})", node.name),
+                    if node.last_log_index.is_some() { Tone::Plain } else { Tone::Bad },
+                )
             })
             .left(Phrase("role"), |(_, node)| {
                 lang.localize(if node.voter { Phrase("role-voter") } else { Phrase("role-learner") })
             })
             .left(Phrase("answers"), |(_, node)| Cell::yes_or_no(lang, node.last_log_index.is_some()))
-            .number(Phrase("index"), |(_, node)| number(node.last_log_index))
-            .number(Phrase("would-lose"), |(_, node)| number(node.lost));
+            .number(Phrase("index"), |(_, node)| or_dash(node.last_log_index))
+            .number(Phrase("would-lose"), |(_, node)| or_dash(node.lost));
         Report::many("quorum", "nodes", values, table).with_head(head)
     }
 
@@ -149,10 +147,9 @@ pub(crate) async fn run(command: QuorumCommand, session: &Session) -> Result<Exi
     }
     let cluster = session.admin_cluster()?;
     let probes = status::poll_status(&cluster).await;
-    let overview =
-        QuorumOverview::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
+    let overview = QuorumOverview::merge(&probes).ok_or_else(|| status::connect_failure(&probes))?;
     session.out.print_report(&overview.report(session.out.lang))?;
-    session.out.print_note(&overview.summary());
+    session.note(overview.summary());
     Ok(if overview.has_quorum() { Exit::Done } else { Exit::NoLeader })
 }
 

@@ -3,8 +3,7 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::monitoring::status;
-use crate::monitoring::status::ClusterStatus;
+use crate::monitoring::status::{self, ClusterStatus};
 use crate::output::{Report, Table};
 use crate::session::{ConfirmationSubject, Session};
 use crate::time;
@@ -49,16 +48,15 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit> {
         reason: args.reason,
         dry_run: true,
     };
-    let note = |say| session.out.print_note(&say);
     let preview = node.recover_quorum(request.clone()).await.map_err(Failure::from_admin_error)?;
     let lang = session.out.lang;
     let silent: Vec<_> = preview.voters.iter().filter(|voter| !voter.answers).map(|voter| voter.name.clone()).collect();
     let at = session.zone.format_second(preview.last_write_ms, lang);
-    note(text!("quorum-plan", keep = status_before.node_name, incarnation = preview.incarnation));
-    note(text!("quorum-silent", names = silent));
-    note(text!("quorum-loss", index = preview.last_log_index, at));
+    session.note(text!("quorum-plan", keep = status_before.node_name, incarnation = preview.incarnation));
+    session.note(text!("quorum-silent", names = silent));
+    session.note(text!("quorum-loss", index = preview.last_log_index, at));
     if args.dry_run {
-        note(text!("quorum-would-do"));
+        session.note(text!("quorum-would-do"));
         return session.print_result(&report(lang, &status_before, &preview, PREVIEW));
     }
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Cluster, &status_before.cluster_name, &label)?;
@@ -68,24 +66,20 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit> {
         Err(error) if error.code().is_none() => preview,
         Err(error) => return Err(Failure::from_admin_error(error)),
     };
-    note(text!("quorum-accepted"));
+    session.note(text!("quorum-accepted"));
     wait_until_leader(&node, recovery.incarnation, session).await?;
     session.out.print_report(&report(lang, &status_before, &recovery, RECOVERED))?;
-    note(text!("quorum-next"));
+    session.note(text!("quorum-next"));
     Ok(Exit::Done)
 }
 
 /// Units behind a lost relay may still be running with acknowledged writes of their own, which a recovery would discard.
 async fn refuse_if_relay_is_lost(cluster: &Cluster, session: &Session) -> Result<()> {
     let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
-    let Some(relay) =
-        ClusterStatus::merge(&status::poll_status(cluster).await).and_then(|status| status.find_lost_relay(&known))
-    else {
+    let Some(relay) = ClusterStatus::poll(cluster).await.and_then(|status| status.find_lost_relay(&known)) else {
         return Ok(());
     };
-    plantao_messages::relay::lost_relay_advice(session.out.lang, relay)
-        .lines()
-        .for_each(|line| session.out.print_stderr(line));
+    status::print_lost_relay_advice(session, relay);
     Err(Failure::bad_value("--keep", Phrase("cli-other-units-may-still-running").local()))
 }
 
@@ -100,7 +94,7 @@ async fn find_survivor(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode
 
 /// Waits until the node is the leader in the new incarnation.
 async fn wait_until_leader(node: &AdminNode, incarnation: u32, session: &Session) -> Result<()> {
-    let deadline = Instant::now() + Duration::from_secs(session.global.timeout);
+    let deadline = Instant::now() + session.timeout();
     loop {
         if let Ok(status) = node.get_status().await
             && status.incarnation >= incarnation

@@ -2,6 +2,7 @@
 //! functions are pure.
 
 use super::Finding;
+use CheckVerdict::{Attention, Bad};
 use plantao_proto::admin::v1::{CheckVerdict, DiagnoseResponse, Door, GetStatusResponse, NodeRole};
 use plantao_text::{Text, text};
 use std::collections::BTreeSet;
@@ -47,31 +48,20 @@ pub(super) struct CallerCertificate {
     pub(super) key_mode: u32,
 }
 
-/// `case` is the check and its result, such as `D31 ends`.
-fn client_finding(case: &str, verdict: CheckVerdict, about: &str, seen: Text, help: Option<Text>) -> Finding {
+/// `case` is the check and its result, such as `D31 ok`.
+fn finding(case: &str, verdict: CheckVerdict, subject: &str, observation: Text, help: Text) -> Finding {
     let (id, case) = case.split_once(' ').unwrap_or_default();
-    let values = match &seen {
+    let values = match &observation {
         Text::Message { values, .. } => values.iter().map(|(_, value)| value.english()).collect(),
         _ => Vec::new(),
     };
-    let id = id.to_owned();
-    let case = case.to_owned();
-    let about = about.to_owned();
-    let help = help.unwrap_or_default();
-    Finding {
-        id,
-        case,
-        verdict,
-        subject: about,
-        values,
-        observation: seen,
-        help,
-        todo_id: String::new(),
-        is_limit: false,
-    }
+    let [id, case, subject] = [id, case, subject].map(str::to_owned);
+    Finding { id, case, verdict, subject, values, observation, help, todo_id: String::new(), is_limit: false }
 }
 
-use CheckVerdict::{Attention, Bad, Ok as Fine};
+fn fine(case: &str, subject: &str, observation: Text) -> Finding {
+    finding(case, CheckVerdict::Ok, subject, observation, Text::default())
+}
 
 pub(super) fn client_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
     [certificate_findings, check_clocks, check_endpoints, check_cluster_ids, check_versions, key_store_findings]
@@ -93,45 +83,25 @@ fn certificate_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
         let file = credential.file.clone();
         let mode = credential.key_mode;
         if mode & 0o077 != 0 {
-            return client_finding(
-                "D31 exposed",
-                Bad,
-                "",
-                text!("health-d31-exposed", file, mode = format!("{mode:03o}")),
-                Some(text!("health-d31-exposed.fix")),
-            );
-        }
-        if now >= credential.renewal_due {
-            client_finding(
-                "D31 ends",
-                Attention,
-                "",
-                text!("health-d31-ends", file, days),
-                Some(text!("health-d31-ends.fix")),
-            )
+            let seen = text!("health-d31-exposed", file, mode = format!("{mode:03o}"));
+            finding("D31 exposed", Bad, "", seen, text!("health-d31-exposed.fix"))
+        } else if now >= credential.renewal_due {
+            finding("D31 ends", Attention, "", text!("health-d31-ends", file, days), text!("health-d31-ends.fix"))
         } else {
-            client_finding("D31 ok", Fine, "", text!("health-d31-ok", file, days), None)
+            fine("D31 ok", "", text!("health-d31-ok", file, days))
         }
     };
     diagnostics.credentials.iter().map(of).collect()
 }
 
 fn key_store_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
+    let readable = |file: &String| {
+        finding("D39 readable", Attention, "", text!("health-d39-readable", file), text!("health-d39-readable.fix"))
+    };
     match diagnostics.keys_outside_key_store.as_deref() {
         None => Vec::new(),
-        Some([]) => vec![client_finding("D39 ok", Fine, "", text!("health-d39-ok"), None)],
-        Some(keys) => keys
-            .iter()
-            .map(|file| {
-                client_finding(
-                    "D39 readable",
-                    Attention,
-                    "",
-                    text!("health-d39-readable", file),
-                    Some(text!("health-d39-readable.fix")),
-                )
-            })
-            .collect(),
+        Some([]) => vec![fine("D39 ok", "", text!("health-d39-ok"))],
+        Some(keys) => keys.iter().map(readable).collect(),
     }
 }
 
@@ -143,15 +113,15 @@ fn check_clocks(diagnostics: &Diagnostics) -> Vec<Finding> {
         // The part of the offset that latency could explain does not count.
         let certain = offset.unsigned_abs().saturating_sub(halfway.unsigned_abs());
         Some(if certain > CLOCK_OFFSET_MS_MAX {
-            client_finding(
+            finding(
                 "D32 off",
                 Attention,
                 node.name(),
                 text!("health-d32-off", ms = offset),
-                Some(text!("health-d32-off.fix")),
+                text!("health-d32-off.fix"),
             )
         } else {
-            client_finding("D32 ok", Fine, node.name(), text!("health-d32-ok", ms = offset), None)
+            fine("D32 ok", node.name(), text!("health-d32-ok", ms = offset))
         })
     };
     diagnostics.nodes.iter().filter_map(of).collect()
@@ -159,29 +129,17 @@ fn check_clocks(diagnostics: &Diagnostics) -> Vec<Finding> {
 
 fn check_endpoints(diagnostics: &Diagnostics) -> Vec<Finding> {
     let admin = diagnostics.nodes.iter().filter_map(|node| {
-        let why = node.answer.as_ref().err()?;
-        Some(client_finding(
-            "D33 admin-silent",
-            Bad,
-            &node.address,
-            text!("health-d33-admin-silent", why),
-            Some(text!("health-d33-admin-silent.fix")),
-        ))
+        let seen = text!("health-d33-admin-silent", why = node.answer.as_ref().err()?);
+        Some(finding("D33 admin-silent", Bad, &node.address, seen, text!("health-d33-admin-silent.fix")))
     });
     let public = diagnostics.public.iter().filter_map(|(address, answer)| {
-        let why = answer.as_ref().err()?;
-        Some(client_finding(
-            "D33 public-silent",
-            Bad,
-            address,
-            text!("health-d33-public-silent", why),
-            Some(text!("health-d33-public-silent.fix")),
-        ))
+        let seen = text!("health-d33-public-silent", why = answer.as_ref().err()?);
+        Some(finding("D33 public-silent", Bad, address, seen, text!("health-d33-public-silent.fix")))
     });
     let mut silent: Vec<_> = admin.chain(public).collect();
     if silent.is_empty() {
         let count = diagnostics.nodes.len() + diagnostics.public.len();
-        silent.push(client_finding("D33 ok", Fine, "", text!("health-d33-ok", count, all = count), None));
+        silent.push(fine("D33 ok", "", text!("health-d33-ok", count, all = count)));
     }
     silent
 }
@@ -193,25 +151,15 @@ fn check_cluster_ids(diagnostics: &Diagnostics) -> Vec<Finding> {
     let mut wrong = Vec::new();
     for (node, status) in &answers {
         if status.cluster_id != first.cluster_id {
-            wrong.push(client_finding(
-                "D34 other",
-                Bad,
-                &node.address,
-                text!("health-d34-other", other = status.cluster_name, name = first.cluster_name),
-                Some(text!("health-d34-other.fix")),
-            ));
+            let seen = text!("health-d34-other", other = status.cluster_name, name = first.cluster_name);
+            wrong.push(finding("D34 other", Bad, &node.address, seen, text!("health-d34-other.fix")));
         } else if !node_ids.insert(status.node_id) {
-            wrong.push(client_finding(
-                "D34 twice",
-                Attention,
-                &status.node_name,
-                text!("health-d34-twice"),
-                Some(text!("health-d34-twice.fix")),
-            ));
+            let seen = text!("health-d34-twice");
+            wrong.push(finding("D34 twice", Attention, &status.node_name, seen, text!("health-d34-twice.fix")));
         }
     }
     if wrong.is_empty() {
-        wrong.push(client_finding("D34 ok", Fine, "", text!("health-d34-ok", name = first.cluster_name), None));
+        wrong.push(fine("D34 ok", "", text!("health-d34-ok", name = first.cluster_name)));
     }
     wrong
 }
@@ -223,24 +171,14 @@ fn check_versions(diagnostics: &Diagnostics) -> Vec<Finding> {
     // Every node supports a higher format level than the cluster uses: the upgrade can be finalized.
     let levels = || diagnostics.nodes.iter().filter_map(|node| node.status.as_ref());
     let open = levels().count() > 0 && levels().all(|status| status.format_level_max > status.format_level);
-    Vec::from_iter(match reported.len() {
-        0 => None,
-        1 if open => Some(client_finding(
-            "D35 open",
-            Attention,
-            "",
-            text!("health-d35-open", versions),
-            Some(text!("health-d35-open.fix")),
-        )),
-        1 => Some(client_finding("D35 ok", Fine, "", text!("health-d35-ok", versions), None)),
-        _ => Some(client_finding(
-            "D35 skew",
-            Attention,
-            "",
-            text!("health-d35-skew", versions),
-            Some(text!("health-d35-skew.fix")),
-        )),
-    })
+    vec![match reported.len() {
+        0 => return Vec::new(),
+        1 if open => {
+            finding("D35 open", Attention, "", text!("health-d35-open", versions), text!("health-d35-open.fix"))
+        }
+        1 => fine("D35 ok", "", text!("health-d35-ok", versions)),
+        _ => finding("D35 skew", Attention, "", text!("health-d35-skew", versions), text!("health-d35-skew.fix")),
+    }]
 }
 
 impl NodeDiagnosis {

@@ -17,24 +17,27 @@ use crate::certificates::operator_certificate;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
 use crate::monitoring::status::{ClusterStatus, NodePair, StatusProbe, describe_with_code};
-use crate::output::{Cell, Column, Report, Table, Tone};
-use crate::session::reachability::try_port;
+use crate::output::json::text_or_null;
+use crate::output::{Cell, Report, Table, Tone, group_by_key, or_dash};
+use crate::session::reachability::{hang_threshold, try_port};
 use crate::session::{Session, context};
 use crate::time;
 use clap::Args;
-use client_checks::{CallerCertificate, Diagnostics, NodeDiagnosis};
+use client_checks::{CallerCertificate, ClockSample, Diagnostics, NodeDiagnosis};
+use futures_util::future::join_all;
+use itertools::Itertools;
 use plantao_client::{AdminNode, Cluster};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::config::{Context, KnownNode};
 use plantao_net::transport::{Credentials, CredentialsPaths};
-use plantao_proto::admin::v1::{Check, CheckVerdict, Urgency, Warning, warning::Scope};
+use plantao_proto::admin::v1::warning::Scope;
+use plantao_proto::admin::v1::{Check, CheckVerdict, Urgency, Warning};
 use plantao_text::{Phrase, Text, text};
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::time::SystemTime;
-use tokio::task::JoinSet;
+use std::time::{Duration, SystemTime};
 
 /// The number of pairs among five nodes.
 const PAIRS_SHOWN_MAX: usize = 10;
@@ -78,44 +81,30 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit> {
 }
 
 async fn gather_diagnostics(cluster: &Cluster, context: &Context) -> Diagnostics {
-    let mut diagnoses = JoinSet::new();
-    for (position, node) in cluster.admin_nodes().iter().cloned().enumerate() {
-        diagnoses.spawn(async move { (position, diagnose_node(&node).await) });
-    }
-    let timeout = crate::session::reachability::hang_threshold(
-        cluster,
-        cluster.policy().read_deadline,
-        std::time::Duration::ZERO,
-    );
-    let mut connection_attempts = JoinSet::new();
-    for (position, address) in context.endpoints.iter().cloned().enumerate() {
-        let known = context.nodes.iter().find(|node| node.endpoint == address);
+    let timeout = hang_threshold(cluster, cluster.policy().read_deadline, Duration::ZERO);
+    let connection_attempts = context.endpoints.iter().map(|address| async move {
+        let known = context.nodes.iter().find(|node| node.endpoint == *address);
         if known.is_some_and(|node| node.behind_nat) {
-            continue;
+            return None;
         }
-        let admin = known.and_then(KnownNode::ports).map(|ports| ports.admin());
-        connection_attempts.spawn(async move {
-            let answer = try_port(&address, timeout).await;
-            // If the admin port is unreachable too, the unit's router forwards only the peer port, which is no fault.
-            let is_local = match (&answer, admin) {
-                (Err(_), Some(admin)) => try_port(&admin, timeout).await.is_err(),
-                _ => false,
-            };
-            (!is_local).then_some((position, address, answer))
-        });
-    }
-    let mut nodes = diagnoses.join_all().await;
-    nodes.sort_by_key(|(position, _)| *position);
-    let mut public: Vec<_> = connection_attempts.join_all().await.into_iter().flatten().collect();
-    public.sort_by_key(|(position, ..)| *position);
+        let answer = try_port(address, timeout).await;
+        // If the admin port is unreachable too, the unit's router forwards only the peer port, which is no fault.
+        let is_local = match (&answer, known.and_then(KnownNode::ports)) {
+            (Err(_), Some(ports)) => try_port(&ports.admin(), timeout).await.is_err(),
+            _ => false,
+        };
+        (!is_local).then(|| (address.clone(), answer))
+    });
+    let diagnoses = cluster.admin_nodes().iter().map(diagnose_node);
+    let (nodes, public) = tokio::join!(join_all(diagnoses), join_all(connection_attempts));
     let mut credentials = vec![load_credential(context, &context.cert, &context.key)];
     if let (Some(cert), Some(key)) = (&context.admin_cert, &context.admin_key) {
         credentials.push(load_credential(context, cert, key));
     }
     Diagnostics {
         now_ms: time::now_ms(),
-        nodes: nodes.into_iter().map(|(_, node)| node).collect(),
-        public: public.into_iter().map(|(_, address, answer)| (address, answer)).collect(),
+        nodes,
+        public: public.into_iter().flatten().collect(),
         credentials: credentials.into_iter().flatten().collect(),
         keys_outside_key_store: None,
     }
@@ -127,16 +116,8 @@ async fn diagnose_node(node: &AdminNode) -> NodeDiagnosis {
     let health = node.get_health().await;
     let received_ms = time::now_ms();
     let (answer, status) = tokio::join!(node.diagnose(), node.get_status());
-    NodeDiagnosis {
-        address,
-        answer: answer.map_err(|error| error_chain(&error)),
-        status: status.ok(),
-        clock: health.ok().map(|health| client_checks::ClockSample {
-            sent_ms,
-            received_ms,
-            node_time_ms: health.now_ms,
-        }),
-    }
+    let clock = health.ok().map(|health| ClockSample { sent_ms, received_ms, node_time_ms: health.now_ms });
+    NodeDiagnosis { address, answer: answer.map_err(|error| error_chain(&error)), status: status.ok(), clock }
 }
 
 /// Returns `None` if the certificate is unreadable, but in that case the command has already failed.
@@ -199,11 +180,6 @@ impl Finding {
         }
     }
 
-    /// Returns the observation and the advice.
-    fn describe(&self, lang: Lang) -> (String, String) {
-        (lang.say(&self.observation), lang.say(&self.help))
-    }
-
     fn is_ok(&self) -> bool {
         self.verdict == CheckVerdict::Ok
     }
@@ -228,10 +204,7 @@ fn all_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
     others.retain(|other| findings.iter().all(|known| known.todo_id != other.todo_id));
     findings.extend(others);
     // Sorts by severity, the worst first, then by check, then by node.
-    findings.sort_by(|one, other| {
-        let key = |finding: &Finding| (severity(finding.verdict), finding.id.clone(), finding.subject.clone());
-        key(one).cmp(&key(other))
-    });
+    findings.sort_by_cached_key(|finding| (severity(finding.verdict), finding.id.clone(), finding.subject.clone()));
     findings
 }
 
@@ -260,27 +233,20 @@ fn verdict_json_name(verdict: CheckVerdict) -> &'static str {
 
 /// Returns the advice, the worst finding first. Nodes that need the same advice share one line.
 fn advice_lines(findings: &[Finding], lang: Lang) -> Vec<Text> {
-    let mut advice: Vec<(&str, Vec<&str>, String)> = Vec::new();
-    for finding in findings.iter().filter(|finding| !finding.is_ok()) {
-        let (_, help) = finding.describe(lang);
-        match advice.iter_mut().find(|(id, _, same)| *id == finding.id && *same == help) {
-            _ if help.is_empty() => {}
-            Some((_, subject, _)) if subject.contains(&finding.subject.as_str()) => {}
-            Some((_, subject, _)) => subject.push(&finding.subject),
-            None => advice.push((&finding.id, vec![&finding.subject], help)),
-        }
-    }
-    let lines = advice.into_iter().map(|(id, subject, help)| text!("health-now", id, node = subject.join(", "), help));
-    lines.collect()
+    let advised = findings.iter().filter(|finding| !finding.is_ok() && !lang.say(&finding.help).is_empty());
+    let line = |group: Vec<&Finding>| {
+        let node = group.iter().map(|finding| &finding.subject).unique().join(", ");
+        text!("health-now", id = group[0].id, node, help = lang.say(&group[0].help))
+    };
+    group_by_key(advised, |finding| (finding.id.clone(), lang.say(&finding.help))).into_iter().map(line).collect()
 }
 
 fn report(diagnostics: &Diagnostics, findings: &[Finding], all: bool, lang: Lang) -> Report {
     let mut report = findings_report(findings, all, lang);
     let status = merge_status(diagnostics);
     add_node_pairs(&mut report, &status.as_ref().map(ClusterStatus::node_pairs).unwrap_or_default(), all, lang);
-    report
-        .head
-        .extend(object! { claims: Vec<Object> = status.as_ref().map(ClusterStatus::claims_json).unwrap_or_default() });
+    let claims = status.as_ref().map(ClusterStatus::claims_json).unwrap_or_default();
+    report.head.extend(object! { claims: Vec<Object> = claims });
     if let Some(status) = status {
         report.table.footer.splice(0..0, status.claims_table(lang));
     }
@@ -314,19 +280,19 @@ fn findings_report(findings: &[Finding], all: bool, lang: Lang) -> Report {
     let fine = count(CheckVerdict::Ok);
     let unknown = findings.len() - fine - attention - bad;
     let items = findings.iter().map(|finding| {
-        let (observation, help) = finding.describe(Lang::En);
         object! {
             id: &str = &finding.id,
             case: &str = &finding.case,
             verdict: &str = verdict_json_name(finding.verdict),
             limit: bool = finding.is_limit,
-            about: Option<&String> = (!finding.subject.is_empty()).then_some(&finding.subject),
-            seen: &str = &observation,
-            help: Option<String> = (!help.is_empty()).then_some(help),
+            about: Option<String> = text_or_null(&finding.subject),
+            seen: String = Lang::En.say(&finding.observation),
+            help: Option<String> = text_or_null(&Lang::En.say(&finding.help)),
             values: &[String] = &finding.values,
         }
     });
-    let rows = findings.iter().filter(|finding| all || !finding.is_ok() || finding.is_limit).map(|finding| {
+    let shown = findings.iter().filter(|finding| all || !finding.is_ok() || finding.is_limit);
+    let rows = Vec::from_iter(shown.map(|finding| {
         let (mark, word, tone) = match finding.verdict {
             _ if finding.is_limit => ('–', Phrase("health-limit"), Tone::Plain),
             CheckVerdict::Ok => ('●', Phrase("health-works"), Tone::Good),
@@ -334,24 +300,17 @@ fn findings_report(findings: &[Finding], all: bool, lang: Lang) -> Report {
             CheckVerdict::Bad => ('■', Phrase("health-bad"), Tone::Bad),
             CheckVerdict::Unknown | CheckVerdict::Unspecified => ('?', Phrase("unknown"), Tone::Plain),
         };
-        vec![
-            Cell { text: format!("{mark} {}", finding.id), tone },
-            say!(lang, "health-subject-of", id = finding.id).into(),
-            if finding.subject.is_empty() { "–".into() } else { finding.subject.as_str().into() },
-            lang.localize(word).into(),
-            finding.describe(lang).0.into(),
-        ]
-    });
+        (finding, Cell::new(format!("{mark} {}", finding.id), tone), word)
+    }));
     let mut footer = vec![say!(lang, "health-looked", fine, attention, bad, unknown)];
     footer.extend(advice_lines(findings, lang).into_iter().map(|now| lang.say(&now)));
     let head = object! { ok: usize = fine, attention: usize = attention, bad: usize = bad, unknown: usize = unknown };
-    let heads = [
-        Phrase("health-check"),
-        Phrase("health-subject"),
-        Phrase("node"),
-        Phrase("health-result"),
-        Phrase("health-seen"),
-    ];
-    let table = Table::new(heads.map(Column::left).into(), rows.collect()).with_footer(footer);
+    let table = Table::of(&rows)
+        .left(Phrase("health-check"), |(_, check, _)| check.clone())
+        .left(Phrase("health-subject"), |(finding, ..)| say!(lang, "health-subject-of", id = finding.id))
+        .left(Phrase("node"), |(finding, ..)| or_dash(text_or_null(&finding.subject)))
+        .left(Phrase("health-result"), |(.., word)| lang.localize(*word))
+        .left(Phrase("health-seen"), |(finding, ..)| lang.say(&finding.observation))
+        .with_footer(footer);
     Report::many("doctor", "checks", items, table).with_head(head)
 }

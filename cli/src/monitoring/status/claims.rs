@@ -1,6 +1,8 @@
 //! Shows the health claims that the nodes have evaluated, for `status` and `doctor`.
 
 use super::ClusterStatus;
+use crate::output::group_by_key;
+use crate::output::json::text_or_null;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, claims as say, say};
 use plantao_proto::admin::v1::GetStatusResponse;
@@ -20,15 +22,8 @@ pub(super) fn merge_claims(source: &GetStatusResponse, answers: &[&GetStatusResp
 impl ClusterStatus {
     /// Subjects with the same answer share a row, which shows the oldest evidence.
     pub(crate) fn claims_table(&self, lang: Lang) -> Vec<String> {
-        let mut groups: Vec<Vec<&Claim>> = Vec::new();
-        for claim in &self.claims {
-            let answer =
-                |one: &Claim| (one.kind.clone(), one.state, one.cause.clone(), one.values.clone(), one.left_ms);
-            match groups.iter_mut().find(|group| answer(group[0]) == answer(claim)) {
-                Some(group) => group.push(claim),
-                None => groups.push(vec![claim]),
-            }
-        }
+        let answer = |one: &&Claim| (one.kind.clone(), one.state, one.cause.clone(), one.values.clone(), one.left_ms);
+        let groups = group_by_key(&self.claims, answer);
         let heads = Vec::from_iter(say!(lang, "claim-heads").lines().map(str::to_owned));
         let rows = Vec::from_iter(std::iter::once(heads).chain(groups.iter().map(|group| row(group, lang))));
         let [first, second] = [0, 1].map(|at| rows.iter().map(|row| row[at].chars().count()).max().unwrap_or(0));
@@ -38,19 +33,16 @@ impl ClusterStatus {
 
     pub(crate) fn claims_json(&self) -> Vec<Object> {
         let json = |claim: &Claim| {
-            let why = claim.cause_text().english();
-            let help = claim.help_text().english();
-            let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
             object! {
                 claim: &str = &claim.kind,
-                subject: Option<String> = text(&claim.subject),
+                subject: Option<String> = text_or_null(&claim.subject),
                 state: &str = claim.status(),
                 age_ms: u64 = claim.age_ms,
                 oldest_read_age_ms: Option<u64> = claim.read_age_ms,
                 left_ms: Option<u64> = (claim.left_ms != 0).then_some(claim.left_ms),
                 alarm: bool = claim.weight() == Weight::Alarm,
-                why: Option<String> = text(&why),
-                help: Option<String> = text(&help),
+                why: Option<String> = text_or_null(&claim.cause_text().english()),
+                help: Option<String> = text_or_null(&claim.help_text().english()),
             }
         };
         self.claims.iter().map(json).collect()
@@ -87,16 +79,7 @@ fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
         _ => Vec::from_iter(group.iter().map(|claim| claim.subject.as_str())).join(", "),
     };
     let why = lang.say(first.cause_text());
-    vec![
-        format!("{mark} {}", say::title(lang, &first.kind)),
-        about,
-        say::claim_answer_sentence(
-            lang,
-            first.status(),
-            age_ms,
-            group.iter().filter_map(|claim| claim.read_age_ms).max(),
-            first.left_ms,
-            &why,
-        ),
-    ]
+    let read_age_ms = group.iter().filter_map(|claim| claim.read_age_ms).max();
+    let answer = say::claim_answer_sentence(lang, first.status(), age_ms, read_age_ms, first.left_ms, &why);
+    vec![format!("{mark} {}", say::title(lang, &first.kind)), about, answer]
 }

@@ -15,13 +15,9 @@ pub(crate) fn add_computers_to_report(report: &mut Report, reader: &Formatter<'_
     }
     report.head.extend(object! { computers: Vec<Object> = computers.iter().map(to_json).collect() });
     report.table.footer.extend(computers.iter().map(|computer| {
-        say!(
-            reader.lang,
-            "computer-last-protected",
-            name = computer.name,
-            time = format_time_or_never(reader, computer.last_protected_ms),
-            state = backup_state_cell(reader.lang, computer).text
-        )
+        let time = format_time_or_never(reader, computer.last_protected_ms);
+        let state = backup_state_cell(reader.lang, computer).text;
+        say!(reader.lang, "computer-last-protected", name = computer.name, time, state)
     }));
 }
 
@@ -59,7 +55,7 @@ pub(crate) fn backup_state_cell(lang: Lang, computer: &Computer) -> Cell {
     ];
     match troubles.into_iter().find(|(is, _)| *is && computer.state() != BackupState::Removed) {
         Some((_, trouble)) if word == Phrase("computer-protected") => Cell::phrase(lang, trouble, Tone::Bad),
-        Some((_, trouble)) => Cell { text: format!("{} ({text})", lang.localize(trouble)), tone: Tone::Bad },
+        Some((_, trouble)) => Cell::new(format!("{} ({text})", lang.localize(trouble)), Tone::Bad),
         None => Cell { text, tone },
     }
 }

@@ -22,7 +22,7 @@ mod view;
 
 pub(crate) use faults::describe_with_code;
 pub(crate) use pairs::NodePair;
-pub(crate) use poll::{StatusProbe, first_error, poll_status};
+pub(crate) use poll::{StatusProbe, answering_nodes, connect_failure, poll_status};
 pub(crate) use readiness::unserved_format_level_warning;
 pub(crate) use view::StatusFormatter;
 
@@ -31,6 +31,8 @@ use crate::failure::{Failure, Result};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
+use plantao_client::Cluster;
+use plantao_messages::relay::lost_relay_advice;
 use plantao_messages::say;
 use plantao_net::config::NodePorts;
 use plantao_proto::admin::v1::{
@@ -38,7 +40,7 @@ use plantao_proto::admin::v1::{
     Warning,
 };
 use plantao_proto::public::v1::Claim;
-use plantao_text::{Text, text};
+use plantao_text::{Phrase, Text, text};
 use poll::RECENT_CONTACT_MS;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -86,14 +88,9 @@ pub(crate) async fn run(
             session.out.write_raw(b"\x1b[H\x1b[2J")?;
         }
         status.stale = session.global.stale;
-        let now_ms = time::now_ms();
-        let mut report =
-            status.report(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label: &label, now_ms });
+        let mut report = status.report(&StatusFormatter::new(session, &label));
         if let Some(relay) = status.find_lost_relay(&known_nodes).filter(|_| status.leader.is_none()) {
-            report
-                .table
-                .footer
-                .extend(plantao_messages::relay::lost_relay_advice(session.out.lang, relay).lines().map(str::to_owned));
+            report.table.footer.extend(lost_relay_advice(session.out.lang, relay).lines().map(str::to_owned));
         }
         computers::add_computers_to_report(&mut report, &session.formatter(), &computers);
         // Only a person who sees a healthy status needs the count of to-do items. Other callers must not wait for it.
@@ -111,20 +108,16 @@ pub(crate) async fn run(
 
 /// Returns the failure for when no node answers. If only a relay can be called, first prints what that implies.
 pub(crate) fn no_answer_failure(probes: &[StatusProbe], session: &Session) -> Failure {
-    if let Some(relay) = crate::session::context::resolve_context(&session.global)
-        .ok()
-        .and_then(|it| pairs::sole_relay(&it.context.nodes))
-    {
-        plantao_messages::relay::lost_relay_advice(session.out.lang, relay)
-            .lines()
-            .for_each(|line| session.out.print_stderr(line));
+    let settings = crate::session::context::resolve_context(&session.global);
+    if let Some(relay) = settings.ok().and_then(|it| pairs::sole_relay(&it.context.nodes)) {
+        print_lost_relay_advice(session, relay);
         session.warn(text!("relay-all-lost"));
     }
-    Failure::Connect { why: first_error(probes) }
+    connect_failure(probes)
 }
 
-fn has_temporary_relay(answer: &GetStatusResponse, member: &Member) -> bool {
-    answer.members.iter().any(|seen| seen.node_id == member.node_id && seen.has_stand_in)
+pub(crate) fn print_lost_relay_advice(session: &Session, relay: u64) {
+    lost_relay_advice(session.out.lang, relay).lines().for_each(|line| session.out.print_stderr(line));
 }
 
 /// The merged responses of all nodes.
@@ -186,6 +179,17 @@ struct NodeStatus {
 }
 
 impl ClusterStatus {
+    /// Asks all nodes. Returns `None` if no node answers.
+    pub(crate) async fn poll(cluster: &Cluster) -> Option<Self> {
+        Self::merge(&poll_status(cluster).await)
+    }
+
+    /// As [`Self::poll`], but fails if no node answers.
+    pub(crate) async fn fetch(cluster: &Cluster) -> Result<Self> {
+        let probes = poll_status(cluster).await;
+        Self::merge(&probes).ok_or_else(|| connect_failure(&probes))
+    }
+
     /// Merges the responses of all nodes. Returns `None` if no node answered.
     pub(crate) fn merge(probes: &[StatusProbe]) -> Option<Self> {
         let answers: Vec<_> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
@@ -204,56 +208,46 @@ impl ClusterStatus {
         let last_log_index = leading.map_or(0, |leader| leader.last_log_index);
         let all_answer = answers.len() == probes.len();
         let trusts_links = following.is_some() || (leading.is_none() && probes.len() < source.members.len());
-        let mut nodes: Vec<NodeStatus> = source
-            .members
-            .iter()
-            .map(|member| {
-                let own_status = own_status.get(&member.node_id).copied().cloned();
-                let was_heard = member
-                    .last_contact_ms
-                    .is_some_and(|ms| ms <= if all_answer { SILENT_MS } else { RECENT_CONTACT_MS });
-                let greeted = source.links.iter().any(|link| {
-                    (link.from_node_id, link.to_node_id) == (source.node_id, member.node_id)
-                        && (link.reachable || link.relay_node_id != 0)
-                });
-                let is_temporary_relay = has_temporary_relay(source, member);
-                let log_index = match &own_status {
-                    Some(own_status) => Some(own_status.applied_index),
-                    None => (member.matched_index != 0).then_some(member.matched_index),
-                };
-                NodeStatus {
-                    lag: leading.and(log_index).map(|index| last_log_index.saturating_sub(index)),
-                    alive: own_status.is_some()
-                        || (leading.is_some() && was_heard)
-                        || (trusts_links && greeted && !is_temporary_relay),
-                    silence_reason: None,
-                    member: Member {
-                        behind_ms: lag::member_lag_ms(member, log_index.unwrap_or(0), last_log_index),
-                        disk_fails: (answers.iter().flat_map(|one| &one.members))
-                            .any(|seen| seen.node_id == member.node_id && seen.disk_fails),
-                        lacks_evidence: (own_status
-                            .iter()
-                            .flat_map(|own_status| &own_status.members)
-                            .chain(&source.members))
-                        .any(|seen| seen.node_id == member.node_id && seen.lacks_evidence),
-                        ..member.clone()
-                    },
-                    own_status,
-                }
-            })
-            .collect();
+        let silence_ms_max = if all_answer { SILENT_MS } else { RECENT_CONTACT_MS };
+        let nodes = source.members.iter().map(|member| {
+            let id = member.node_id;
+            let own_status = own_status.get(&id).copied().cloned();
+            let was_heard = member.last_contact_ms.is_some_and(|ms| ms <= silence_ms_max);
+            let greeted = source.links.iter().any(|link| {
+                (link.from_node_id, link.to_node_id) == (source.node_id, id)
+                    && (link.reachable || link.relay_node_id != 0)
+            });
+            let is_temporary_relay = source.members.iter().any(|seen| seen.node_id == id && seen.has_stand_in);
+            let log_index = match &own_status {
+                Some(own_status) => Some(own_status.applied_index),
+                None => (member.matched_index != 0).then_some(member.matched_index),
+            };
+            let mut all_views = answers.iter().flat_map(|one| &one.members);
+            let mut own_and_source_views = own_status.iter().flat_map(|own| &own.members).chain(&source.members);
+            NodeStatus {
+                lag: leading.and(log_index).map(|index| last_log_index.saturating_sub(index)),
+                alive: own_status.is_some()
+                    || (leading.is_some() && was_heard)
+                    || (trusts_links && greeted && !is_temporary_relay),
+                silence_reason: None,
+                member: Member {
+                    behind_ms: lag::member_lag_ms(member, log_index.unwrap_or(0), last_log_index),
+                    disk_fails: all_views.any(|seen| seen.node_id == id && seen.disk_fails),
+                    lacks_evidence: own_and_source_views.any(|seen| seen.node_id == id && seen.lacks_evidence),
+                    ..member.clone()
+                },
+                own_status,
+            }
+        });
+        let mut nodes = Vec::from_iter(nodes);
         let unmatched_endpoints = assign_silence_reasons(&mut nodes, probes);
         let is_voter = |node: &&NodeStatus| is_voter_role(node.member.role());
         Some(Self {
             cluster_id: ids::hex(&source.cluster_id).chars().take(8).collect(),
             cluster_name: source.cluster_name.clone(),
-            leader: leading.map(|one| one.node_id).or(following.map(|one| one.leader_id)).map(|id| Leader {
-                id,
-                name: nodes
-                    .iter()
-                    .find(|node| node.member.node_id == id)
-                    .map_or_else(|| id.to_string(), NodeStatus::name),
-                term: source.term,
+            leader: leading.map(|one| one.node_id).or(following.map(|one| one.leader_id)).map(|id| {
+                let node = nodes.iter().find(|node| node.member.node_id == id);
+                Leader { id, name: node.map_or_else(|| id.to_string(), NodeStatus::name), term: source.term }
             }),
             leaderless_ms: answers.iter().map(|one| one.leader_contact_ms.min(one.uptime_ms)).min().unwrap_or(u64::MAX),
             last_log_index,
@@ -335,9 +329,8 @@ impl ClusterStatus {
 
     /// Returns the units that answer but lack the root key.
     pub(crate) fn sealed_unit_names(&self) -> Vec<String> {
-        let is_sealed = |node: &&NodeStatus| {
-            node.member.keyed && node.own_status.as_ref().is_some_and(|own_status| !own_status.unsealed)
-        };
+        let is_sealed =
+            |node: &&NodeStatus| node.member.keyed && node.own_status.as_ref().is_some_and(|own| !own.unsealed);
         self.nodes.iter().filter(is_sealed).map(NodeStatus::name).collect()
     }
 
@@ -349,9 +342,14 @@ impl ClusterStatus {
         found.max_by_key(|member| (is_voter_role(member.role()), member.node_id))
     }
 
+    /// As [`Self::find_member`], but fails if there is no such member.
+    pub(crate) fn member(&self, text: &str) -> Result<&Member> {
+        self.find_member(text).ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })
+    }
+
     /// Returns how many entries a node lacks.
     pub(crate) fn lag_entries(&self, node_id: u64) -> Option<u64> {
-        self.nodes.iter().find(|node| node.member.node_id == node_id)?.lag
+        self.node(node_id)?.lag
     }
 
     /// Returns each node's name, and how many entries it lacks.
@@ -390,9 +388,8 @@ impl ClusterStatus {
         let name = |id: u64| self.node_name(id);
         let mut notes = Vec::new();
         notes.extend(self.leadership.pause.iter().map(|pause| text!("lead-paused", until = moment(pause.until_ms))));
-        notes.extend(
-            self.leadership.maintenance.iter().map(|pause| text!("lead-maintained", until = moment(pause.until_ms))),
-        );
+        notes
+            .extend(self.leadership.maintenance.iter().map(|it| text!("lead-maintained", until = moment(it.until_ms))));
         // A missed switchover is not shown if its target is already the leader.
         let leads = |id: u64| self.leader.as_ref().is_some_and(|leader| leader.id == id);
         let open = self.leadership.schedule.iter().filter(|one| !(one.missed && leads(one.to_node_id)));

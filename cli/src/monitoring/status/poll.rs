@@ -1,13 +1,13 @@
 //! Asks all nodes for their status, so that the answers describe one moment.
 
-use crate::failure::error_chain;
+use crate::failure::{Failure, error_chain};
 use crate::session::Session;
 use crate::session::high_latency::high_latency_peers;
 use crate::session::reachability::{MAJORITY_WAIT, hang_threshold};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use plantao_client::Cluster;
 use plantao_client::retry::RetryPolicy;
+use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
 use plantao_proto::public::v1::claim::Weight;
 use plantao_proto::public::v1::{BackupState, Computer};
@@ -73,9 +73,17 @@ async fn poll_until_settled(cluster: &Cluster) -> Vec<StatusProbe> {
     }
 }
 
-/// Returns the error of the first node that did not answer, or the empty string.
-pub(crate) fn first_error(probes: &[StatusProbe]) -> String {
-    probes.iter().find_map(|probe| probe.answer.as_ref().err()).cloned().unwrap_or_default()
+/// Returns the failure for when no node has answered, with the error of the first node.
+pub(crate) fn connect_failure(probes: &[StatusProbe]) -> Failure {
+    Failure::Connect { why: probes.iter().find_map(|probe| probe.answer.as_ref().err()).cloned().unwrap_or_default() }
+}
+
+/// Returns each node that has answered, with its status.
+pub(crate) fn answering_nodes<'a>(
+    cluster: &'a Cluster,
+    probes: &'a [StatusProbe],
+) -> impl Iterator<Item = (&'a AdminNode, &'a GetStatusResponse)> {
+    cluster.admin_nodes().iter().zip(probes).filter_map(|(node, probe)| Some((node, probe.answer.as_ref().ok()?)))
 }
 
 fn answers(probes: &[StatusProbe]) -> impl Iterator<Item = &GetStatusResponse> {
@@ -126,13 +134,11 @@ async fn poll_once(cluster: &Cluster, wait_min: Duration) -> Vec<StatusProbe> {
     let nodes = cluster.admin_nodes();
     let began = Instant::now();
     let policy = cluster.policy();
-    let mut probes: Vec<_> = nodes
-        .iter()
-        .map(|node| StatusProbe {
-            address: node.address().to_owned(),
-            answer: Err(Phrase("service-no-answer-in-time").to_string()),
-        })
-        .collect();
+    let silent = |node: &AdminNode| StatusProbe {
+        address: node.address().to_owned(),
+        answer: Err(Phrase("service-no-answer-in-time").to_string()),
+    };
+    let mut probes: Vec<_> = nodes.iter().map(silent).collect();
     let mut requests: FuturesUnordered<_> =
         nodes.iter().enumerate().map(|(at, node)| async move { (at, node.get_status().await) }).collect();
     let mut until = began + attempt_timeout;

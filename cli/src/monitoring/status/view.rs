@@ -2,12 +2,12 @@
 
 use super::{ClusterStatus, NodeStatus, gateway, locks};
 use crate::exit::Exit;
-use crate::output::{Cell, Column, Items, Report, Table, Tone, context_title_suffix};
-use crate::time;
-use crate::time::Zone;
+use crate::output::{Cell, Report, Table, Tone, ValueLabels, context_title_suffix, or_dash};
+use crate::session::Session;
+use crate::time::{self, Zone};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_span, say};
-use plantao_proto::admin::v1::{GetStatusResponse, LeadPause, Link, NodeCopies, NodeRole};
+use plantao_proto::admin::v1::{LeadPause, Link, NodeCopies, NodeRole};
 use plantao_text::{Phrase, Text, text};
 
 pub(crate) struct StatusFormatter<'a> {
@@ -16,6 +16,19 @@ pub(crate) struct StatusFormatter<'a> {
     /// The context's name for this cluster.
     pub(crate) label: &'a str,
     pub(crate) now_ms: i64,
+}
+
+impl<'a> StatusFormatter<'a> {
+    pub(crate) fn new(session: &'a Session, label: &'a str) -> Self {
+        Self { lang: session.out.lang, zone: &session.zone, label, now_ms: time::now_ms() }
+    }
+
+    /// Returns the title of a table about the cluster with this name and short id.
+    pub(crate) fn title(&self, name: &str, id: &str) -> String {
+        let label = context_title_suffix(name, self.label);
+        let now = self.zone.format_second(self.now_ms, self.lang);
+        format!("{}: {name} ({id}){label} · {now}", self.lang.localize(Phrase("cluster")))
+    }
 }
 
 impl ClusterStatus {
@@ -38,53 +51,51 @@ impl ClusterStatus {
             Some(spare) => spare.to_string(),
         };
         let situation = text!("cli-situation", word, voters = self.voters, alive = self.alive, spare);
-        let title = format!(
-            "{}: {} ({}){} · {}",
-            view.lang.localize(Phrase("cluster")),
-            self.cluster_name,
-            self.cluster_id,
-            context_title_suffix(&self.cluster_name, view.label),
-            view.zone.format_second(view.now_ms, view.lang),
-        );
         let copies: Vec<_> = self.describe_image_copies().collect();
         let source = self.describe_view_source();
         let lead = self.leadership_notes(&|at| view.zone.format_minute(at, view.lang));
         let messages = source.iter().chain(&copies).chain(&lead).chain(&warnings);
-        let staff = self
-            .gateway
-            .iter()
-            .filter(|gateway| !gateway.risk_accepted)
-            .flat_map(|gateway| gateway::unit_readiness_lines(gateway, view.lang));
+        let gateway = self.gateway.iter().filter(|gateway| !gateway.risk_accepted);
+        let staff = gateway.flat_map(|gateway| gateway::unit_readiness_lines(gateway, view.lang));
         let locks = locks::lock_states_line(self.nodes.iter().map(|node| &node.member), view.lang);
         let footer = std::iter::once(view.lang.say(&situation))
             .chain(self.claims_table(view.lang))
             .chain(messages.map(|say| view.lang.say(say)))
             .chain(staff)
             .chain(locks);
-        let columns = vec![
-            Column::left(Phrase("node")),
-            Column::left(Phrase("role")),
-            Column::left(Phrase("state")),
-            Column::number(Phrase("lag")),
-            Column::number(Phrase("health-rpo")),
-            Column::number(Phrase("images")),
-            Column::number(Phrase("clock")),
-            Column::number(Phrase("certificate-left")),
-            Column::left(Phrase("site")),
-            Column::left(Phrase("country")).only_if_wide(),
-            Column::left(Phrase("medium")),
-            Column::number(Phrase("contact")).only_if_wide(),
-            Column::number(Phrase("term")).only_if_wide(),
-            Column::number(Phrase("applied")).only_if_wide(),
-            Column::number(Phrase("committed")).only_if_wide(),
-            Column::left(Phrase("engine")).only_if_wide(),
-            Column::left(Phrase("version")).only_if_wide(),
-            Column::left(Phrase("address")).only_if_wide(),
-        ];
-        let table = Table::new(columns, self.nodes.iter().map(|node| node.row(self, view)).collect())
-            .with_footer(footer)
-            .with_title(title);
-        Report { kind: "status", head: self.json_head(word), items: self.json_items(view.now_ms), table }
+        let table =
+            self.node_table(view).with_footer(footer).with_title(view.title(&self.cluster_name, &self.cluster_id));
+        Report::many("status", "nodes", self.json_items(view.now_ms), table).with_head(self.json_head(word))
+    }
+
+    fn node_table(&self, view: &StatusFormatter<'_>) -> Table {
+        let StatusFormatter { lang, now_ms, .. } = *view;
+        let follows = |node: &NodeStatus| node.role(self) != NodeRole::Leader;
+        let lag =
+            |node: &NodeStatus| node.lag.filter(|_| follows(node)).map(|entries| say!(lang, "cli-lacking", entries));
+        let images = |node: &NodeStatus| format_image_share(self.copies.get(&node.member.node_id)?, lang);
+        let days_left = |node: &NodeStatus| node.certificate_days(now_ms).map(|days| lang.say(format_days_left(days)));
+        let contact = |node: &NodeStatus| node.member.last_contact_ms.filter(|_| follows(node));
+        Table::of(&self.nodes)
+            .left(Phrase("node"), |node| Cell::marked(&node.name(), node.state_cell(self, lang).tone))
+            .left(Phrase("role"), |node| lang.localize(role_labels(node.role(self)).phrase))
+            .left(Phrase("state"), |node| node.state_cell(self, lang).text)
+            .number(Phrase("lag"), |node| or_dash(lag(node)))
+            .number(Phrase("health-rpo"), |node| or_dash(node.member.behind_ms.map(format_span)))
+            .number(Phrase("images"), |node| or_dash(images(node)))
+            .number(Phrase("clock"), |node| or_dash(node.member.clock_offset_ms.map(|ms| format!("{ms:+} ms"))))
+            .number(Phrase("certificate-left"), |node| or_dash(days_left(node)))
+            .left(Phrase("site"), |node| &node.member.site)
+            .wide(Phrase("country"), |node| &node.member.country)
+            .left(Phrase("medium"), |node| &node.member.medium)
+            .wide_number(Phrase("contact"), |node| or_dash(contact(node).map(|ms| format!("{ms} ms"))))
+            .wide_number(Phrase("term"), |node| or_dash(node.own_status.as_ref().map(|own| own.term)))
+            .wide_number(Phrase("applied"), |node| or_dash(node.own_status.as_ref().map(|own| own.applied_index)))
+            .wide_number(Phrase("committed"), |node| or_dash(node.own_status.as_ref().map(|own| own.committed_index)))
+            .wide(Phrase("engine"), |node| or_dash(node.own_status.as_ref().map(|own| &own.engine)))
+            .wide(Phrase("version"), |node| or_dash(node.own_status.as_ref().map(|own| &own.version)))
+            .wide(Phrase("address"), |node| &node.member.peer_address)
+            .into()
     }
 
     fn json_head(&self, word: Phrase) -> Object {
@@ -167,13 +178,13 @@ impl ClusterStatus {
         }
     }
 
-    fn json_items(&self, now_ms: i64) -> Items {
-        let nodes = self.nodes.iter().map(|node| {
+    fn json_items(&self, now_ms: i64) -> impl Iterator<Item = Object> {
+        self.nodes.iter().map(move |node| {
             let own = node.own_status.as_ref();
             object! {
                 node_id: u64 = node.member.node_id,
                 name: &str = &node.member.name,
-                role: &str = role_name(node.role(self)),
+                role: &str = role_labels(node.role(self)).json_key,
                 alive: bool = node.alive,
                 disk_fails: bool = node.member.disk_fails,
                 lag_entries: Option<u64> = node.lag,
@@ -202,14 +213,13 @@ impl ClusterStatus {
                 image_copies: Option<Object> = self.copies.get(&node.member.node_id).map(copies_json),
                 peer_address: &str = &node.member.peer_address,
             }
-        });
-        Items::Many("nodes", nodes.collect())
+        })
     }
 }
 
 impl NodeStatus {
-    fn state_and_tone(&self, status: &ClusterStatus) -> (Phrase, Tone) {
-        match &self.own_status {
+    fn state_cell(&self, status: &ClusterStatus, lang: Lang) -> Cell {
+        let (word, tone) = match &self.own_status {
             None if !self.alive => (Phrase("state-silent"), Tone::Bad),
             _ if self.member.disk_fails => (Phrase("state-disk-fails"), Tone::Bad),
             Some(own) if self.member.keyed && !own.unsealed => (Phrase("state-sealed"), Tone::Warn),
@@ -218,56 +228,8 @@ impl NodeStatus {
             _ if self.member.lacks_evidence => (Phrase("state-unproved"), Tone::Warn),
             _ if self.role(status) == NodeRole::Leader => (Phrase("state-active"), Tone::Good),
             _ => (Phrase("state-up-to-date"), Tone::Good),
-        }
-    }
-
-    fn row(&self, status: &ClusterStatus, view: &StatusFormatter<'_>) -> Vec<Cell> {
-        let (state, tone) = self.state_and_tone(status);
-        let mark = match tone {
-            Tone::Good | Tone::Plain => '●',
-            Tone::Warn | Tone::Provisional => '▲',
-            Tone::Bad => '■',
         };
-        let role = match self.role(status) {
-            NodeRole::Unspecified => Phrase("role-unknown"),
-            NodeRole::Leader => Phrase("role-leader"),
-            NodeRole::Voter => Phrase("role-voter"),
-            NodeRole::Learner => Phrase("role-learner"),
-            NodeRole::Candidate => Phrase("role-candidate"),
-        };
-        let dash = || "–".to_owned();
-        let own = self.own_status.as_ref();
-        let number = |of: fn(&GetStatusResponse) -> u64| own.map_or_else(dash, |own| of(own).to_string());
-        let is_leader = self.role(status) == NodeRole::Leader;
-        let behind = self.member.behind_ms.map(format_span);
-        let lag =
-            self.lag.filter(|_| !is_leader).map_or_else(dash, |lag| say!(view.lang, "cli-lacking", entries = lag));
-        let images = status.copies.get(&self.member.node_id).and_then(|copies| format_image_share(copies, view.lang));
-        let clock = self.member.clock_offset_ms.map(|offset| format!("{offset:+} ms"));
-        let contact = match self.member.last_contact_ms {
-            Some(ms) if !is_leader => format!("{ms} ms"),
-            _ => dash(),
-        };
-        vec![
-            Cell { text: format!("{mark} {}", self.name()), tone },
-            view.lang.localize(role).into(),
-            view.lang.localize(state).into(),
-            lag.into(),
-            behind.unwrap_or_else(dash).into(),
-            images.unwrap_or_else(dash).into(),
-            clock.unwrap_or_else(dash).into(),
-            self.certificate_days(view.now_ms).map_or_else(dash, |days| view.lang.say(format_days_left(days))).into(),
-            self.member.site.as_str().into(),
-            self.member.country.as_str().into(),
-            self.member.medium.as_str().into(),
-            contact.into(),
-            number(|own| own.term).into(),
-            number(|own| own.applied_index).into(),
-            number(|own| own.committed_index).into(),
-            own.map_or_else(dash, |own| own.engine.clone()).into(),
-            own.map_or_else(dash, |own| own.version.clone()).into(),
-            self.member.peer_address.as_str().into(),
-        ]
+        Cell::phrase(lang, word, tone)
     }
 }
 
@@ -300,14 +262,15 @@ fn copies_json(copies: &NodeCopies) -> Object {
     }
 }
 
-fn role_name(role: NodeRole) -> &'static str {
-    match role {
-        NodeRole::Unspecified => "unknown",
-        NodeRole::Leader => "leader",
-        NodeRole::Voter => "voter",
-        NodeRole::Learner => "learner",
-        NodeRole::Candidate => "candidate",
-    }
+fn role_labels(role: NodeRole) -> ValueLabels {
+    let (json_key, phrase) = match role {
+        NodeRole::Unspecified => ("unknown", Phrase("role-unknown")),
+        NodeRole::Leader => ("leader", Phrase("role-leader")),
+        NodeRole::Voter => ("voter", Phrase("role-voter")),
+        NodeRole::Learner => ("learner", Phrase("role-learner")),
+        NodeRole::Candidate => ("candidate", Phrase("role-candidate")),
+    };
+    ValueLabels { json_key, phrase }
 }
 
 /// Formats a certificate's remaining lifetime.

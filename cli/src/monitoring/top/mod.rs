@@ -15,10 +15,9 @@ pub(crate) use screen::samples::screens;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::monitoring::status::{ClusterStatus, StatusFormatter};
-use crate::monitoring::{health, status};
+use crate::monitoring::health;
+use crate::monitoring::status::{self, ClusterStatus, StatusFormatter};
 use crate::session::Session;
-use crate::time;
 use model::{InputKey, PollData, ScreenModel};
 use plantao_client::Cluster;
 use plantao_messages::say;
@@ -112,7 +111,7 @@ fn update_model(model: &mut ScreenModel, round: &PollRound, session: &Session, l
         return model.handle_no_answer(lost.collect());
     };
     status.stale = session.global.stale;
-    let report = status.report(&StatusFormatter { lang, zone: &session.zone, label, now_ms: time::now_ms() });
+    let report = status.report(&StatusFormatter::new(session, label));
     let answers = round.probes.iter().filter_map(health::HealthProbe::answer);
     let requests = answers.map(|answer| (answer.node_name.clone(), answer.public_requests_total)).collect();
     let links =

@@ -91,11 +91,7 @@ impl ScreenModel {
         self.heads =
             shown_columns.iter().map(|at| self.lang.localize(table.columns[*at].head).to_uppercase()).collect();
         let row = |cells: &Vec<Cell>| NodeRow {
-            cells: shown_columns
-                .iter()
-                .filter_map(|at| cells.get(*at))
-                .map(|cell| escape::sanitize(&cell.text))
-                .collect(),
+            cells: shown_columns.iter().filter_map(|at| Some(escape::sanitize(&cells.get(*at)?.text))).collect(),
             tone: cells.iter().map(|cell| cell.tone).find(|tone| *tone != Tone::Plain).unwrap_or_default(),
         };
         self.rows = table.rows.iter().map(row).collect();
@@ -110,10 +106,8 @@ impl ScreenModel {
             let mut history = previous.remove(&name).unwrap_or_default();
             push_point(&mut history.lags, *lag);
             let count = poll_data.requests.get(node).copied();
-            push_point(
-                &mut history.rates,
-                count.and_then(|count| requests_per_second(history.last_count?, count, now)),
-            );
+            let rate = count.and_then(|count| requests_per_second(history.last_count?, count, now));
+            push_point(&mut history.rates, rate);
             // After a silence, a node has a rate again only from its second response. An average over the silence would be
             // misleading.
             history.last_count = count.map(|count| (count, now));

@@ -11,6 +11,7 @@ use crate::output::pages::{self, RunbookPage};
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
 use clap::{Args, Subcommand};
+use itertools::Itertools;
 use plantao_messages::say;
 use plantao_net::id::Id;
 use plantao_proto::public::v1::declare_destroyed_request::Place;
@@ -154,19 +155,13 @@ fn save_atomically(path: &Path, text: String) -> Result<()> {
 }
 
 async fn load_erasure_list(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
-    let lang = session.out.lang;
     let list = file.map(|file| input::read_file(file, LIST_BYTES_MAX)).transpose()?;
     // A node would take an empty file as the declaration that no list exists.
     if list.as_ref().is_some_and(Vec::is_empty) {
         return Err(Failure::bad_value("FILE", Phrase("cli-erasure-list-empty")));
     }
-    session.confirm_yes_or_no(
-        yes,
-        &file.map_or_else(
-            || say!(lang, "erasure-ask-no-list"),
-            |file| say!(lang, "erasure-ask-load", file = file.display()),
-        ),
-    )?;
+    let question = file.map(|file| text!("erasure-ask-load", file = file.display()));
+    session.confirm(yes, &question.unwrap_or(text!("erasure-ask-no-list")))?;
     let loaded = cluster.load_erasure_list(list.unwrap_or_default()).await?;
     session.print_list(&view::erasure_list_loaded_report(&session.formatter(), &loaded))
 }
@@ -197,15 +192,11 @@ async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Sess
 /// Collects nodes and copies from the erasure reports, because only the reports name those that are out of use.
 async fn fetch_erasure_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>> {
     let (_, erasures) = cluster.erasures().await?;
-    let mut places = Vec::<ErasurePlace>::new();
+    let mut places = Vec::new();
     for erasure in erasures.iter().filter(|one| one.stage() == ErasureStage::Erased).take(REPORTS_MAX) {
-        for place in cluster.erasure_report(erasure.number).await?.places {
-            if places.iter().all(|known| view::place_id(known) != view::place_id(&place)) {
-                places.push(place);
-            }
-        }
+        places.extend(cluster.erasure_report(erasure.number).await?.places);
     }
-    Ok(places)
+    Ok(places.into_iter().unique_by(view::place_id).collect())
 }
 
 /// Resolves a name. A replacement often has its predecessor's name, so the retired node or copy that awaits erasure wins.
@@ -218,19 +209,9 @@ fn resolve_node_or_copy(what: Phrase, text: &str, places: &[ErasurePlace]) -> Re
         [&*place.name, &place.label, on_disk].contains(&text)
             || text.len() >= 8 && view::place_id(place).starts_with(text)
     };
-    let mut named: Vec<&ErasurePlace> =
-        places.iter().filter(|place| is_node(place) == (what == Phrase("node")) && is_named(place)).collect();
-    let best = named.iter().map(|place| rank(place)).max();
-    named.retain(|place| Some(rank(place)) == best);
-    match named[..] {
-        [] => Err(Failure::NotFound { what, text: text.to_owned() }),
-        [place] if is_node(place) => Ok(Place::NodeId(place.node_id)),
-        [place] => Ok(Place::CopyId(place.copy_id.clone())),
-        _ => {
-            let matches = named.into_iter().map(view::place_id).collect();
-            Err(Failure::AmbiguousId { what, text: text.to_owned(), matches })
-        }
-    }
+    let named = places.iter().filter(|place| is_node(place) == (what == Phrase("node")) && is_named(place));
+    let place = ids::only_match(what, text, &named.max_set_by_key(|place| rank(place)), view::place_id)?;
+    Ok(if is_node(place) { Place::NodeId(place.node_id) } else { Place::CopyId(place.copy_id.clone()) })
 }
 
 #[cfg(test)]

@@ -1,7 +1,6 @@
 //! Erasures, their reports and the erasure list as tables and as JSON.
 
 use crate::backup::drill::view::verify_command_hint;
-use crate::output::json::report_as_of_fields;
 use crate::output::json::signed_files_json;
 use crate::output::{Cell, Formatter, Report, StateLabels, Table, Tone, ValueLabels, format_wait};
 use crate::session::ids;
@@ -104,7 +103,6 @@ pub(super) fn list_report(
     let head = object! {
         erased_keys: u64 = privacy.erased_keys,
         list_unchecked: bool = privacy.list_unchecked,
-        ..report_as_of_fields(as_of),
     };
     let table = Table::of(all)
         .number(Phrase("erasure-erasure"), |erasure| erasure.number.to_string())
@@ -122,7 +120,7 @@ pub(super) fn list_report(
         })
         .left(Phrase("end"), |erasure| time(erasure.ended_ms))
         .with_footer(footer);
-    Report::many("erasures", "erasures", all.iter().map(to_json), table).with_head(head)
+    Report::many("erasures", "erasures", all.iter().map(to_json), table).with_head(head).as_of(as_of)
 }
 
 pub(super) fn erasure_report(
@@ -165,9 +163,8 @@ pub(super) fn erasure_report(
 fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<String> {
     let lang = reader.lang;
     let Erasure { number, sources, .. } = signed.erasure.clone().unwrap_or_default();
-    let stolen = Vec::from_iter(
-        signed.places.iter().filter(|place| place.state() == PlaceState::Stolen).map(|place| &*place.label),
-    );
+    let stolen = signed.places.iter().filter(|place| place.state() == PlaceState::Stolen);
+    let stolen = Vec::from_iter(stolen.map(|place| &*place.label));
     let mut lines = vec![match signed.complete {
         true if stolen.is_empty() => say!(lang, "erasure-complete", number),
         true => say!(lang, "erasure-complete-but-stolen", number, names = stolen.join(", ")),
@@ -228,8 +225,7 @@ pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadEr
 
 /// Reports the result of a write about erasures or retention.
 pub(crate) fn change_report(lang: Lang, action: &str, changed: bool) -> Report {
-    let outcome = lang.localize(if changed { Phrase("confirmed") } else { Phrase("already-so") });
-    let table = Table::from_fields(lang, vec![(Phrase("outcome"), outcome.into())]);
+    let table = Table::from_fields(lang, vec![(Phrase("outcome"), Cell::outcome(lang, changed))]);
     Report::one("privacy_change", "change", object! { action: &str = action, changed: bool = changed }, table)
 }
 

@@ -10,7 +10,7 @@ use crate::failure::{Failure, Result};
 use crate::output::files::{PrivateOutputFile, write_failure};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
-use crate::session::options::WriteOptions;
+use crate::session::options::{WriteOptions, choice_parser};
 use crate::{input, time};
 use clap::{Args, Subcommand, ValueEnum};
 use plantao_messages::say;
@@ -43,7 +43,8 @@ pub(super) enum IncidentCommand {
         #[command(flatten)]
         entry: IncidentEntryArgs,
         #[arg(long, value_name = "PHASE", help = "help-privacy-incident-note-phase")]
-        phase: IncidentPhaseArg,
+        #[arg(value_parser = choice_parser(PHASES))]
+        phase: IncidentPhase,
     },
     #[command(about = "help-privacy-incident-scope")]
     Scope {
@@ -64,7 +65,8 @@ pub(super) enum IncidentCommand {
         #[command(flatten)]
         entry: IncidentEntryArgs,
         #[arg(requires_if("no-notice", "text"), help = "help-privacy-incident-decide-decision")]
-        decision: IncidentDecisionArg,
+        #[arg(value_parser = choice_parser(DECISIONS))]
+        decision: IncidentDecision,
         #[arg(long, value_name = "TIME", help = "help-privacy-incident-decide-at")]
         at: Option<String>,
     },
@@ -140,27 +142,23 @@ pub(super) struct ScopeArgs {
     keys_safe: bool,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-pub(super) enum IncidentPhaseArg {
-    Identification,
-    Assessment,
-    Containment,
-    Eradication,
-    Recovery,
-    Communication,
-}
+const PHASES: &[(&str, IncidentPhase)] = &[
+    ("identification", IncidentPhase::Identification),
+    ("assessment", IncidentPhase::Assessment),
+    ("containment", IncidentPhase::Containment),
+    ("eradication", IncidentPhase::Eradication),
+    ("recovery", IncidentPhase::Recovery),
+    ("communication", IncidentPhase::Communication),
+];
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-pub(super) enum IncidentDecisionArg {
-    #[value(name = "authority-told")]
-    RegulatorNotified,
-    #[value(name = "authority-told-in-part")]
-    RegulatorPartlyNotified,
-    SupplementSent,
-    PatientsTold,
-    DeclarationSent,
-    NoNotice,
-}
+const DECISIONS: &[(&str, IncidentDecision)] = &[
+    ("authority-told", IncidentDecision::AuthorityTold),
+    ("authority-told-in-part", IncidentDecision::AuthorityToldInPart),
+    ("supplement-sent", IncidentDecision::SupplementSent),
+    ("patients-told", IncidentDecision::PatientsTold),
+    ("declaration-sent", IncidentDecision::DeclarationSent),
+    ("no-notice", IncidentDecision::NoNotice),
+];
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(super) enum RecipientArg {
@@ -168,34 +166,6 @@ pub(super) enum RecipientArg {
     Regulator,
     Patients,
     Declaration,
-}
-
-impl IncidentPhaseArg {
-    fn into_step(self) -> Step {
-        let phase = match self {
-            Self::Identification => IncidentPhase::Identification,
-            Self::Assessment => IncidentPhase::Assessment,
-            Self::Containment => IncidentPhase::Containment,
-            Self::Eradication => IncidentPhase::Eradication,
-            Self::Recovery => IncidentPhase::Recovery,
-            Self::Communication => IncidentPhase::Communication,
-        };
-        Step::Phase(phase.into())
-    }
-}
-
-impl IncidentDecisionArg {
-    fn into_step(self) -> Step {
-        let decision = match self {
-            Self::RegulatorNotified => IncidentDecision::AuthorityTold,
-            Self::RegulatorPartlyNotified => IncidentDecision::AuthorityToldInPart,
-            Self::SupplementSent => IncidentDecision::SupplementSent,
-            Self::PatientsTold => IncidentDecision::PatientsTold,
-            Self::DeclarationSent => IncidentDecision::DeclarationSent,
-            Self::NoNotice => IncidentDecision::NoNotice,
-        };
-        Step::Decision(decision.into())
-    }
 }
 
 pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<Exit> {
@@ -213,37 +183,28 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
             let known_actors = actors::list_actors(cluster).await?;
             let files = SignedFiles::write(out.as_deref(), &format!("incident-{number}"), file.report.as_ref())?;
             let lost = theft::fetch_lost_server_locks(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
-            return session.print_list(&view::file(
-                &session.formatter(),
-                &file,
-                lost.as_deref(),
-                &known_actors,
-                &files,
-            ));
+            let report = view::file(&session.formatter(), &file, lost.as_deref(), &known_actors, &files);
+            return session.print_list(&report);
         }
         IncidentCommand::Affected { number, to } => {
-            return output_affected_patients(number, to.as_deref(), cluster, session).await;
+            return output_affected(number, to.as_deref(), cluster, session).await;
         }
         IncidentCommand::Draft { number, recipient, out } => {
-            return output_draft_notices(
-                number,
-                recipient,
-                out.as_deref(),
-                &fetch_incident(number, cluster).await?,
-                session,
-            );
+            let file = fetch_incident(number, cluster).await?;
+            return output_draft_notices(number, recipient, out.as_deref(), &file, session);
         }
-        IncidentCommand::Note { entry, phase } => ("incident.note", entry, phase.into_step()),
+        IncidentCommand::Note { entry, phase } => ("incident.note", entry, Step::Phase(phase.into())),
         IncidentCommand::Scope { entry, scope } => {
             ("incident.scope", entry, scope.resolve_step(cluster, session).await?)
         }
         IncidentCommand::Known { entry, time } => {
             ("incident.known", entry, Step::KnownMs(session.zone.parse_past(&time)?))
         }
-        IncidentCommand::Decide { entry, decision, .. } => ("incident.decide", entry, decision.into_step()),
+        IncidentCommand::Decide { entry, decision, .. } => ("incident.decide", entry, Step::Decision(decision.into())),
         IncidentCommand::Close { entry, yes } => {
             if !yes && session.may_prompt() {
-                view::describe_missing_entries(session.out.lang, &fetch_incident(entry.number, cluster).await?)
+                let file = fetch_incident(entry.number, cluster).await?;
+                view::describe_missing_entries(session.out.lang, &file)
                     .iter()
                     .for_each(|line| session.print_hint(line));
             }
@@ -256,7 +217,7 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
 }
 
 async fn fetch_incident(number: u32, cluster: &ClusterCalls) -> Result<v1::GetIncidentResponse> {
-    Ok(cluster.client().get_incident(v1::GetIncidentRequest { read: Some(cluster.read_options()), number }).await?)
+    Ok(cluster.client().get_incident(v1::GetIncidentRequest { read: cluster.read(), number }).await?)
 }
 
 async fn open_incident(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
@@ -313,7 +274,7 @@ async fn print_change_report(
     {
         next.extend(view::affected_count_line(lang, incident).into_iter().chain(view::next_steps(lang, &file)));
     }
-    session.print_list(&PrivacyWriteResult { action, number: Some(number), changed }.report(lang, next))
+    PrivacyWriteResult { action, number: Some(number), changed }.print(session, next)
 }
 
 impl ScopeArgs {
@@ -334,12 +295,7 @@ impl ScopeArgs {
     }
 }
 
-async fn output_affected_patients(
-    number: u32,
-    to: Option<&Path>,
-    cluster: &ClusterCalls,
-    session: &Session,
-) -> Result<Exit> {
+async fn output_affected(number: u32, to: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let file = to.map(PrivateOutputFile::create).transpose()?;
     let lang = session.out.lang;
     let patients = list_affected_patients(cluster.with_timeout().client(), number).await?;
@@ -378,10 +334,10 @@ fn output_draft_notices(
     let lang = session.out.lang;
     let is_practice = file.incident.as_ref().is_some_and(|incident| incident.practice);
     session.out.print_report(&view::notice_drafts_report(lang, &drafts, &files))?;
-    session.print_hint(&if is_practice {
-        say!(lang, "privacy-practice-sends-nothing")
+    session.hint(if is_practice {
+        text!("privacy-practice-sends-nothing")
     } else {
-        say!(lang, "privacy-drafts-are-not-sent")
+        text!("privacy-drafts-are-not-sent")
     });
     Ok(Exit::Done)
 }

@@ -2,10 +2,11 @@
 
 use crate::output::Formatter;
 use crate::privacy::inventory::lock_word;
+use crate::security::lock::view::verdict_json_name;
 use crate::time::rfc3339_if_set;
 use plantao_json::{Object, object};
 use plantao_privacy::theft::theft_findings;
-use plantao_proto::public::v1::{ComputerLock, DoorVisit, LockVerdict, Theft};
+use plantao_proto::public::v1::{ComputerLock, DoorVisit, Theft};
 
 pub(super) fn theft_lines(reader: &Formatter<'_>, theft: &Theft, lost: Option<&[ComputerLock]>) -> Vec<String> {
     let mut lines = Vec::new();
@@ -27,15 +28,10 @@ pub(super) fn to_json(theft: &Theft, lost: Option<&[ComputerLock]>) -> Object {
 }
 
 fn server_lock_json(one: &ComputerLock) -> Object {
-    let verdict = match one.verdict() {
-        LockVerdict::NotOpened => "not_opened",
-        LockVerdict::Opened => "opened",
-        LockVerdict::Unknown | LockVerdict::Unspecified => "unknown",
-    };
     object! {
         name: &str = &one.name,
         lock: &str = lock_word(one.state()),
-        verdict: &str = verdict,
+        verdict: &str = verdict_json_name(one.verdict()),
         running: bool = one.is_running,
         last_open_at: Option<String> = rfc3339_if_set(one.last_open_ms),
     }

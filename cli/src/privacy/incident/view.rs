@@ -1,8 +1,8 @@
 //! Incidents, their affected patients and their drafts as tables and as JSON.
 
 use super::theft_view;
-use crate::output::{Cell, Column, Formatter, Report, Table, Tone, ValueLabels};
-use crate::privacy::view::{SignedFiles, cell_with_tone, format_day, none_if_default};
+use crate::output::{Cell, Formatter, Report, Table, Tone, ValueLabels};
+use crate::privacy::view::{SignedFiles, format_day, none_if_default};
 use crate::session::ids;
 use crate::time::{format_birth_date, rfc3339_if_set};
 use plantao_json::{Object, object};
@@ -47,15 +47,9 @@ fn incident_decision_labels(wire: i32) -> ValueLabels {
 }
 
 fn state_cell(lang: Lang, incident: &Incident) -> Cell {
+    let phase = lang.localize(current_phase_labels(incident).phrase);
     match incident.closed_ms {
-        0 => cell_with_tone(
-            format!(
-                "{}: {}",
-                lang.localize(Phrase("privacy-open")),
-                lang.localize(current_phase_labels(incident).phrase)
-            ),
-            Tone::Warn,
-        ),
+        0 => Cell::new(format!("{}: {phase}", lang.localize(Phrase("privacy-open"))), Tone::Warn),
         _ => lang.localize(Phrase("privacy-closed")).into(),
     }
 }
@@ -95,20 +89,12 @@ fn affected_count_json(count: AffectedCount) -> Object {
 }
 
 fn affected_count_text(lang: Lang, count: AffectedCount) -> String {
-    say!(
-        lang,
-        "privacy-affected",
-        patients = count.patients,
-        minors = count.minors,
-        elderly = count.elderly,
-        without_age = count.without_age
-    )
+    let AffectedCount { patients, minors, elderly, without_age } = count;
+    say!(lang, "privacy-affected", patients, minors, elderly, without_age)
 }
 
 pub(super) fn affected_count_line(lang: Lang, incident: &Incident) -> Option<String> {
-    incident
-        .affected
-        .map(|count| format!("{}: {}", lang.localize(Phrase("privacy-patients")), affected_count_text(lang, count)))
+    Some(format!("{}: {}", lang.localize(Phrase("privacy-patients")), affected_count_text(lang, incident.affected?)))
 }
 
 fn to_json(incident: &Incident) -> Object {
@@ -199,25 +185,18 @@ fn entry_json(entry: &IncidentEntry) -> Object {
 /// Returns an entry's heading, and the text below it.
 fn entry_lines(reader: &Formatter<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
     let lang = reader.lang;
-    let step = match &entry.step {
-        Some(Step::Phase(wire)) => lang.localize(incident_phase_labels(*wire).phrase).to_owned(),
-        Some(Step::Decision(wire)) if entry.done_ms != 0 => {
-            format!(
-                "{}: {}",
-                lang.localize(incident_decision_labels(*wire).phrase),
-                reader.zone.format_minute(entry.done_ms, lang)
-            )
+    let time = |ms| reader.zone.format_minute(ms, lang);
+    let (word, detail) = match &entry.step {
+        Some(Step::Phase(wire)) => (incident_phase_labels(*wire).phrase, None),
+        Some(Step::Decision(wire)) => {
+            (incident_decision_labels(*wire).phrase, none_if_default(entry.done_ms).map(time))
         }
-        Some(Step::Decision(wire)) => lang.localize(incident_decision_labels(*wire).phrase).to_owned(),
-        Some(Step::KnownMs(ms)) => {
-            format!("{}: {}", lang.localize(Phrase("privacy-known")), reader.zone.format_minute(*ms, lang))
-        }
-        Some(Step::Scope(scope)) => {
-            format!("{}: {}", lang.localize(Phrase("privacy-scope")), scope_text(reader, scope, known))
-        }
-        None => lang.localize(Phrase("unknown")).to_owned(),
+        Some(Step::KnownMs(ms)) => (Phrase("privacy-known"), Some(time(*ms))),
+        Some(Step::Scope(scope)) => (Phrase("privacy-scope"), Some(scope_text(reader, scope, known))),
+        None => (Phrase("unknown"), None),
     };
-    let heading = format!("{} · {} · {step}", reader.zone.format_minute(entry.at_ms, lang), entry.by);
+    let detail = detail.map(|detail| format!(": {detail}")).unwrap_or_default();
+    let heading = format!("{} · {} · {}{detail}", time(entry.at_ms), entry.by, lang.localize(word));
     std::iter::once(heading).chain(entry.text.lines().map(|line| format!("    {line}"))).collect()
 }
 
@@ -231,20 +210,16 @@ pub(in crate::privacy) fn file(
     let lang = reader.lang;
     let incident = &file.incident.clone().unwrap_or_default();
     let time = |ms| reader.zone.format_minute_if_set(ms, lang);
+    let scope = incident.scope.as_ref().map(|scope| scope_text(reader, scope, known));
+    let affected = incident.affected.map(|count| affected_count_text(lang, count));
     let texts = [
         (Phrase("privacy-incident"), incident.number.to_string()),
         (Phrase("privacy-title"), incident.title.clone()),
         (Phrase("privacy-practice"), Cell::yes_or_no(lang, incident.practice).text),
         (Phrase("privacy-known"), time(incident.known_ms)),
         (Phrase("privacy-deadline"), format_day(lang, &incident.due_day)),
-        (
-            Phrase("privacy-scope"),
-            incident.scope.as_ref().map(|scope| scope_text(reader, scope, known)).unwrap_or_default(),
-        ),
-        (
-            Phrase("privacy-patients"),
-            incident.affected.map(|count| affected_count_text(lang, count)).unwrap_or_default(),
-        ),
+        (Phrase("privacy-scope"), scope.unwrap_or_default()),
+        (Phrase("privacy-patients"), affected.unwrap_or_default()),
         (Phrase("privacy-authority-told"), time(incident.authority_told_ms)),
         (Phrase("privacy-supplement-due"), format_day(lang, &incident.supplement_due_day)),
         (Phrase("privacy-patients-told"), time(incident.patients_told_ms)),
@@ -274,20 +249,6 @@ pub(in crate::privacy) fn file(
 }
 
 pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[AffectedPatient]) -> Report {
-    let row = |patient: &AffectedPatient| {
-        let born = format_birth_date(&patient.birth_date, lang);
-        let phones = patient.phones.join(", ");
-        [
-            patient.name.clone(),
-            born,
-            phones,
-            patient.email.clone(),
-            ids::format_id(&patient.id),
-            patient.civil_name.clone(),
-        ]
-        .map(Cell::from)
-        .into()
-    };
     let value = |patient: &AffectedPatient| {
         object! {
             id: String = ids::format_id(&patient.id),
@@ -298,11 +259,14 @@ pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[Affec
             civil_name: Option<&str> = none_if_default(patient.civil_name.as_str()),
         }
     };
-    let mut columns =
-        Vec::from([Phrase("name"), Phrase("birth-date"), Phrase("phones"), Phrase("email")].map(Column::left));
-    // Scripts find the id in the fifth column.
-    columns.extend([Column::left(Phrase("id")).only_if_wide(), Column::left(Phrase("privacy-civil-name"))]);
-    let table = Table::new(columns, patients.iter().map(row).collect());
+    let table = Table::of(patients)
+        .left(Phrase("name"), |patient| &patient.name)
+        .left(Phrase("birth-date"), |patient| format_birth_date(&patient.birth_date, lang))
+        .left(Phrase("phones"), |patient| patient.phones.join(", "))
+        .left(Phrase("email"), |patient| &patient.email)
+        // Scripts find the id in the fifth column.
+        .wide(Phrase("id"), |patient| ids::format_id(&patient.id))
+        .left(Phrase("privacy-civil-name"), |patient| &patient.civil_name);
     Report::many("affected_patients", "patients", patients.iter().map(value), table)
 }
 

@@ -1,19 +1,18 @@
 //! Updates the CA after a key rotation. The CA's root keys are encrypted with the recovery key, so they are re-encrypted with the
 //! new recovery key. If nobody can decrypt them any more, a new CA replaces the old CA.
 
-use super::recovery_key;
-use super::recovery_key::UnitsWithRootKey;
+use super::recovery_key::{self, UnitsWithRootKey};
 use crate::certificates::operator_certificate;
 use crate::failure::{Failure, Result};
-use crate::session::context::contexts_file_failure;
-use crate::session::{Session, context};
+use crate::session::Session;
+use crate::session::context::{self, contexts_file_failure};
 use crate::{input, time};
+use futures_util::future::join_all;
 use plantao_client::{AdminNode, Cluster};
 use plantao_messages::say;
 use plantao_net::config::ContextsFile;
-use plantao_net::pki;
 use plantao_net::pki::{
-    CertificateAuthority, CertificateTerms, FormerCa, IssuedCertificate, LeafSpec, PROGRAM_LIFETIME, Passphrase,
+    self, CertificateAuthority, CertificateTerms, FormerCa, IssuedCertificate, LeafSpec, PROGRAM_LIFETIME, Passphrase,
 };
 use plantao_net::transport::Fingerprint;
 use plantao_proto::admin::v1::{CallingPage, GetCertificateRequest, GetCertificateResponse, KnownCertificate};
@@ -75,11 +74,7 @@ pub(super) async fn update_ca_after_rotation(
         }
     }
     if !is_lost {
-        return Ok(if known_directory.is_some() {
-            CaDriveState::NeedsFormerRecoveryKey
-        } else {
-            CaDriveState::Unknown
-        });
+        return Ok(known_directory.map_or(CaDriveState::Unknown, |_| CaDriveState::NeedsFormerRecoveryKey));
     }
     // Never uses the context's directory: without the CA drive, that path is on this computer's own disk.
     let empty = match given.filter(|directory| !holds_ca(directory)) {
@@ -144,12 +139,9 @@ fn holds_ca(directory: &Path) -> bool {
 /// Returns the nodes that answer, each with its certificate.
 async fn fetch_node_certificates(session: &Session) -> Result<(Cluster, Vec<(AdminNode, GetCertificateResponse)>)> {
     let cluster = session.admin_cluster()?;
-    let nodes = cluster.admin_nodes().to_vec();
-    let results =
-        futures_util::future::join_all(nodes.iter().map(|node| node.get_certificate(GetCertificateRequest {})));
-    let answers = results.await;
-    let nodes: Vec<_> =
-        nodes.into_iter().zip(answers).filter_map(|(node, answer)| Some((node, answer.ok()?))).collect();
+    let nodes = cluster.admin_nodes();
+    let answers = join_all(nodes.iter().map(|node| node.get_certificate(GetCertificateRequest {}))).await;
+    let nodes = Vec::from_iter(nodes.iter().zip(answers).filter_map(|(node, shown)| Some((node.clone(), shown.ok()?))));
     if nodes.is_empty() { Err(Failure::NoLeader) } else { Ok((cluster, nodes)) }
 }
 

@@ -45,16 +45,12 @@ pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit>
     match command {
         KeysCommand::Rotate(args) => return Box::pin(rotate::run(&args, &cluster, session)).await,
         KeysCommand::Status => {}
-        KeysCommand::Cancel { yes } => match fetch_keys(&cluster).await?.rotation.filter(is_before_key_switch) {
-            Some(rotation) => {
-                session.confirm_yes_or_no(
-                    yes,
-                    &say!(session.out.lang, "keys-ask-cancel", id = view::short_id(&rotation)),
-                )?;
-                cancel_rotation(&rotation, &cluster, session).await?;
-            }
-            None => return Err(Failure::NoRotation),
-        },
+        KeysCommand::Cancel { yes } => {
+            let rotation =
+                fetch_keys(&cluster).await?.rotation.filter(is_before_key_switch).ok_or(Failure::NoRotation)?;
+            session.confirm(yes, &text!("keys-ask-cancel", id = view::short_id(&rotation)))?;
+            cancel_rotation(&rotation, &cluster, session).await?;
+        }
         KeysCommand::CheckRecoveryKey { recovery_file } => {
             check_recovery_key(recovery_file.as_deref(), &cluster, session).await?
         }
@@ -77,9 +73,8 @@ async fn check_recovery_key(file: Option<&Path>, cluster: &ClusterCalls, session
     let keys = fetch_keys(cluster).await?;
     let name = session.formatter().recovery_key_name(keys.epoch, keys.paper_made_ms);
     session.hint(text!("keys-paper-in-use", name));
-    UnitsWithRootKey::new(&keys, session)
-        .read_checked_key(file, &say!(session.out.lang, "install-ask-paper"), None)
-        .await?;
+    let units = UnitsWithRootKey::new(&keys, session);
+    units.read_checked_key(file, &say!(session.out.lang, "install-ask-paper"), None).await?;
     session.hint(text!("keys-paper-fits"));
     Ok(())
 }
@@ -105,6 +100,6 @@ async fn cancel_rotation(rotation: &Rotation, cluster: &ClusterCalls, session: &
     cluster.cancel_rotation(&session.new_write_header()?, request).await.map(drop)
 }
 
-fn is_before_key_switch(rotation: &Rotation) -> bool {
+pub(super) fn is_before_key_switch(rotation: &Rotation) -> bool {
     matches!(rotation.stage(), RotationStage::AwaitsPaper | RotationStage::AwaitsManager | RotationStage::Waiting)
 }

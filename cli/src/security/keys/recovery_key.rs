@@ -107,10 +107,7 @@ pub(super) fn read_recovery_key(file: Option<&Path>, question: &str, session: &S
     let text = match file {
         Some(file) => input::read_text_file(file, RECOVERY_KEY_BYTES_MAX)?,
         None if session.may_prompt() => input::prompt_secret(question)?,
-        None => {
-            let why = Phrase("cli-without-terminal").to_string();
-            return Err(Failure::BadValue { field, why });
-        }
+        None => return Err(Failure::bad_value(field, Phrase("cli-without-terminal"))),
     };
     if text.trim().is_empty() {
         return Err(Failure::bad_value(field, Phrase("cli-recovery-key-empty")));

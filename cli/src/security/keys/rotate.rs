@@ -4,10 +4,10 @@
 //! units approved ─► proposal ─► new recovery key typed back ─► a manager confirms ─► switch ─► CA drive ─► checklist
 //! ```
 
-use super::ca_drive::RecoveryKeys;
-use super::recovery_key::{NewRecoveryKeyFile, UnitsWithRootKey};
-use super::view::short_id;
-use super::{ca_drive, cancel_rotation, fetch_keys, is_before_key_switch, keys_status_report, recovery_key, view};
+use super::ca_drive::{self, RecoveryKeys};
+use super::recovery_key::{self, NewRecoveryKeyFile, UnitsWithRootKey};
+use super::view::{self, short_id};
+use super::{cancel_rotation, fetch_keys, is_before_key_switch, keys_status_report};
 use crate::backup::computer;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
@@ -66,11 +66,8 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
     if new_file.is_none() && !session.may_prompt() {
         return Err(Failure::bad_value("--new-recovery-file", Phrase("cli-without-terminal-name-file-for-new")));
     }
-    let former = args
-        .recovery_file
-        .as_deref()
-        .map(|file| recovery_key::read_recovery_key(Some(file), "", session))
-        .transpose()?;
+    let former = args.recovery_file.as_deref().map(|file| recovery_key::read_recovery_key(Some(file), "", session));
+    let former = former.transpose()?;
     let mut run = RotationRun { args, cluster, session, recovery_keys: RecoveryKeys { former, new: None, new_file } };
     let id = run.begin_or_resume(fetch_keys(cluster).await?).await?;
     let (keys, rotation) = run.wait_until_switched(&id).await?;
@@ -86,9 +83,8 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
         // If this fails, the reminder stays, but the rotation is still done.
         let _ = todo::mark_item_done(plantao_messages::todo::CA_DRIVE, session).await;
     }
-    session
-        .out
-        .print_report(&keys_status_report(&fetch_keys(cluster).await?, Some(&ca_drive), cluster, session).await?)?;
+    let keys = fetch_keys(cluster).await?;
+    session.out.print_report(&keys_status_report(&keys, Some(&ca_drive), cluster, session).await?)?;
     Ok(if ca_drive.needs_another_run() { Exit::GoalNotMet } else { Exit::Done })
 }
 
@@ -136,9 +132,8 @@ impl RotationRun<'_> {
 
     /// `abandoned` is an earlier proposal whose recovery key nobody has.
     async fn begin_rotation(&mut self, keys: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>> {
-        let args = self.args;
-        let session = self.session;
-        let lang = self.session.out.lang;
+        let Self { args, session, .. } = *self;
+        let lang = session.out.lang;
         self.approve_units(keys)?;
         let computers: Vec<String> =
             computer::list_active_computers(self.cluster).await?.into_iter().map(|one| one.name).collect();
@@ -163,14 +158,9 @@ impl RotationRun<'_> {
         if let Some(abandoned) = abandoned {
             cancel_rotation(abandoned, self.cluster, session).await?;
         }
-        let recovery_key = self.recovery_keys.former.clone().unwrap_or_default();
-        let RotateArgs { ca_drive_lost, not_exposed, .. } = args;
-        let request = ProposeRotationRequest {
-            paper: recovery_key,
-            stick_lost: *ca_drive_lost,
-            not_exposed: *not_exposed,
-            units: Vec::new(),
-        };
+        let paper = self.recovery_keys.former.clone().unwrap_or_default();
+        let RotateArgs { ca_drive_lost: stick_lost, not_exposed, .. } = *args;
+        let request = ProposeRotationRequest { paper, stick_lost, not_exposed, units: Vec::new() };
         let proposed = units.propose_rotation(request).await?;
         match file {
             Some(file) => file.write(&proposed.paper)?,
@@ -183,26 +173,30 @@ impl RotationRun<'_> {
         let name = session.formatter().recovery_key_name(number, crate::time::now_ms());
         session.hint(text!("keys-write-on-paper", name));
         // A file is read back too, so that the cluster switches only to a recovery key that was really saved.
-        let new = units
-            .read_checked_key(self.recovery_keys.new_file, &say!(lang, "keys-ask-new"), Some(&proposed.rotation_id))
-            .await?;
-        self.recovery_keys.new = Some(new);
+        self.read_proposed_key(&proposed.rotation_id, &units).await?;
         Ok(proposed.rotation_id.to_vec())
+    }
+
+    /// Reads the new recovery key of the proposal `id`, from its file or the terminal.
+    async fn read_proposed_key(&mut self, id: &[u8], units: &UnitsWithRootKey<'_>) -> Result<()> {
+        let question = say!(self.session.out.lang, "keys-ask-new");
+        self.recovery_keys.new = Some(units.read_checked_key(self.recovery_keys.new_file, &question, Some(id)).await?);
+        Ok(())
     }
 
     /// Every member unit can fetch the new root key, so an unreachable unit must be removed or named in `--absent`.
     fn approve_units(&self, keys: &Keys) -> Result<()> {
-        let (session, lang) = (self.session, self.session.out.lang);
+        let session = self.session;
         if let Some(name) = self.args.absent.iter().find(|name| keys.units.iter().all(|unit| unit.name != **name)) {
             return Err(Failure::NotFound { what: Phrase("unit"), text: name.clone() });
         }
         session.hint(text!("keys-units-get-key"));
         for unit in &keys.units {
             let name = &unit.name;
-            session.print_hint(&if unit.answers {
-                say!(lang, "keys-unit-answers", name)
+            session.hint(if unit.answers {
+                text!("keys-unit-answers", name)
             } else {
-                say!(lang, "keys-unit-is-silent", name)
+                text!("keys-unit-is-silent", name)
             });
         }
         let silent = keys.units.iter().filter(|unit| !unit.answers && !self.args.absent.contains(&unit.name));
@@ -221,19 +215,14 @@ impl RotationRun<'_> {
     /// Asks for the recovery key of an interrupted run's proposal. Returns whether the operator has that key.
     async fn ask_for_proposed_key(&mut self, rotation: &Rotation, units: &UnitsWithRootKey<'_>) -> Result<bool> {
         let lang = self.session.out.lang;
-        match self.recovery_keys.new_file {
-            Some(file) if !recovery_key::is_key_file_written(file) => return Ok(false),
-            None if !input::ask_yes_no(&say!(lang, "keys-ask-has-paper", id = short_id(rotation)))? => {
-                return Ok(false);
-            }
-            _ => {}
+        let has_key = match self.recovery_keys.new_file {
+            Some(file) => recovery_key::is_key_file_written(file),
+            None => input::ask_yes_no(&say!(lang, "keys-ask-has-paper", id = short_id(rotation)))?,
+        };
+        if has_key {
+            self.read_proposed_key(&rotation.id, units).await?;
         }
-        self.recovery_keys.new = Some(
-            units
-                .read_checked_key(self.recovery_keys.new_file, &say!(lang, "keys-ask-new"), Some(&rotation.id))
-                .await?,
-        );
-        Ok(true)
+        Ok(has_key)
     }
 
     /// Fails unless the new key file holds this rotation's recovery key, so that a script cannot succeed without the key.

@@ -106,10 +106,8 @@ fn next_steps(
         }
         RotationStage::Waiting | RotationStage::Rewrapping => say!(lang, "keys-rewraps"),
     };
-    [step]
-        .into_iter()
-        .chain((rotation.cause() != RotationCause::PaperLost).then(|| say!(lang, "keys-keep-both")))
-        .collect()
+    let keep_both = (rotation.cause() != RotationCause::PaperLost).then(|| say!(lang, "keys-keep-both"));
+    [step].into_iter().chain(keep_both).collect()
 }
 
 /// Lists the outdated backup copies, each with the recovery key that it needs.

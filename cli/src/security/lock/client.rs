@@ -33,15 +33,13 @@ impl LockClient {
     pub(super) async fn connect(session: &Session) -> Result<Self> {
         let cluster = session.admin_cluster()?;
         let probes = status::poll_status(&cluster).await;
-        let why = status::first_error(&probes);
-        let nodes = cluster.admin_nodes().iter().zip(probes);
-        let mut nodes: Vec<_> = nodes.filter_map(|(node, probes)| Some((node.clone(), probes.answer.ok()?))).collect();
+        let mut nodes = Vec::from_iter(status::answering_nodes(&cluster, &probes));
         if nodes.is_empty() {
-            return Err(Failure::Connect { why });
+            return Err(status::connect_failure(&probes));
         }
         // On a tie the off-site node comes first: it is an unlock server itself, and it is not the stolen unit.
         nodes.sort_by_key(|(_, own)| (Reverse(own.applied_index), own.unsealed));
-        Ok(Self { nodes: nodes.into_iter().map(|(node, _)| node).collect() })
+        Ok(Self { nodes: nodes.into_iter().map(|(node, _)| node.clone()).collect() })
     }
 
     /// Lists the servers as a single node knows them, which is enough to find a server by name.
@@ -89,12 +87,7 @@ impl LockClient {
 }
 
 pub(super) fn silent_unlock_servers(server: &ComputerLock) -> Vec<&str> {
-    server
-        .keepers
-        .iter()
-        .filter(|unlock_server| !unlock_server.answers)
-        .map(|unlock_server| unlock_server.name.as_str())
-        .collect()
+    server.keepers.iter().filter(|one| !one.answers).map(|one| one.name.as_str()).collect()
 }
 
 fn all_unlock_servers_answered(server: &ComputerLock) -> bool {

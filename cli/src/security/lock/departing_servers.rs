@@ -34,9 +34,8 @@ impl DepartingServers {
                 verdict: LockVerdict::Unknown.into(),
                 ..ComputerLock::default()
             });
-            session.out.print_translated_note(
-                &LockFormatter::new(session).describe_action_outcome(&server, LockAction::Block),
-            );
+            let outcome = LockFormatter::new(session).describe_action_outcome(&server, LockAction::Block);
+            session.out.print_translated_note(&outcome);
             leaving.servers.push(server);
         }
         leaving
@@ -70,7 +69,11 @@ impl DepartingServers {
         (!self.servers.is_empty()).then(locks).unwrap_or_default()
     }
 
-    pub(crate) fn unlock_verdict_lines(&self, session: &Session) -> Vec<String> {
+    pub(crate) fn print_verdicts(&self, session: &Session) {
+        self.unlock_verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
+    }
+
+    fn unlock_verdict_lines(&self, session: &Session) -> Vec<String> {
         self.servers.iter().flat_map(|server| LockFormatter::new(session).verdict_lines(server)).collect()
     }
 

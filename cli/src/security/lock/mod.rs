@@ -9,9 +9,10 @@ pub(crate) mod view;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::session::Session;
+use crate::session::{Session, ids};
 use clap::Subcommand;
 use client::{LockAction, LockClient, silent_unlock_servers};
+use itertools::Itertools;
 use plantao_proto::public::v1::{ComputerLock, LockState};
 use plantao_text::{Phrase, text};
 use view::LockFormatter;
@@ -66,23 +67,14 @@ fn exit_code<'a>(servers: impl IntoIterator<Item = &'a ComputerLock>) -> Exit {
 /// Returns the id of the node that an order is for. A name means a removed node only if no current node has that name.
 fn find_node_id(servers: &[ComputerLock], text: &str, action: LockAction) -> Result<u64> {
     let is_named = |server: &&ComputerLock| server.name == text || text.parse() == Ok(server.node_id);
-    let mut matches: Vec<&ComputerLock> = servers.iter().filter(is_named).collect();
-    if matches.iter().any(|server| !server.is_removed) {
-        matches.retain(|server| !server.is_removed);
-    }
-    match matches.as_slice() {
-        [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
-        [server] if server.state() == LockState::NotLocked => {
+    let matches = servers.iter().filter(is_named).min_set_by_key(|server| server.is_removed);
+    match ids::only_match(Phrase("node"), text, &matches, |server| format!("{} ({})", server.name, server.node_id))? {
+        server if server.state() == LockState::NotLocked => {
             Err(Failure::bad_value("NODE", text!("cli-server-not-locked", text)))
         }
-        [server] if server.is_removed && action == LockAction::Allow => {
+        server if server.is_removed && action == LockAction::Allow => {
             Err(Failure::bad_value("NODE", Phrase("cli-server-removed")))
         }
-        [server] => Ok(server.node_id),
-        many => Err(Failure::AmbiguousId {
-            what: Phrase("node"),
-            text: text.to_owned(),
-            matches: many.iter().map(|server| format!("{} ({})", server.name, server.node_id)).collect(),
-        }),
+        server => Ok(server.node_id),
     }
 }

@@ -2,10 +2,11 @@
 
 use super::client::{LockAction, LockActionResult, silent_unlock_servers};
 use crate::monitoring::status::locks::{lock_state_json_name, state_word};
-use crate::output::{Cell, Column, Report, Table, Tone};
+use crate::output::json::text_or_null;
+use crate::output::{Cell, Report, Table, Tone, or_dash};
 use crate::session::Session;
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
+use itertools::Itertools;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_privacy::theft::lock_status_sentence;
@@ -55,11 +56,8 @@ impl<'a> LockFormatter<'a> {
         Report::many("lock_status", "locks", items, self.table(servers, footer)).with_head(head)
     }
 
-    pub(super) fn action_report(
-        &self,
-        LockActionResult { server, is_logged }: &LockActionResult,
-        order: LockAction,
-    ) -> Report {
+    pub(super) fn action_report(&self, result: &LockActionResult, order: LockAction) -> Report {
+        let LockActionResult { server, is_logged } = result;
         let mut footer = vec![self.describe_action_outcome(server, order)];
         footer.extend((order == LockAction::Block).then(|| say!(self.lang, "lock-undo-block", name = server.name)));
         footer.extend((!is_logged).then(|| say!(self.lang, "lock-not-logged")));
@@ -81,16 +79,13 @@ impl<'a> LockFormatter<'a> {
         let lang = self.lang;
         let name = &server.name;
         let is_heard = silent_unlock_servers(server).is_empty();
+        let unlock_servers = self.silent_unlock_servers_text(server);
         match order {
             LockAction::Block if is_heard && server.is_blocked => say!(lang, "lock-blocked", name),
-            LockAction::Block => {
-                say!(lang, "lock-block-missed", name, unlock_servers = self.silent_unlock_servers_text(server))
-            }
+            LockAction::Block => say!(lang, "lock-block-missed", name, unlock_servers),
             LockAction::Allow if server.keepers.is_empty() => say!(lang, "lock-tool-no-keeper", name),
             LockAction::Allow if is_heard => say!(lang, "lock-allowed", name),
-            LockAction::Allow => {
-                say!(lang, "lock-allowance-missed", name, unlock_servers = self.silent_unlock_servers_text(server))
-            }
+            LockAction::Allow => say!(lang, "lock-allowance-missed", name, unlock_servers),
         }
     }
 
@@ -116,12 +111,10 @@ impl<'a> LockFormatter<'a> {
                 (_, at) => say!(lang, "lock-tool-by-keeper", at, address = event.address),
             });
         let verdict = match server.verdict() {
-            LockVerdict::Opened => say!(
-                lang,
-                "lock-tool-opened",
-                name,
-                opening = unlock.unwrap_or_else(|| say!(lang, "lock-open-at", at = last_unlock_event))
-            ),
+            LockVerdict::Opened => {
+                let opening = unlock.unwrap_or_else(|| say!(lang, "lock-open-at", at = last_unlock_event));
+                say!(lang, "lock-tool-opened", name, opening)
+            }
             LockVerdict::NotOpened if server.last_open_ms == 0 => say!(lang, "lock-never-opened", name),
             LockVerdict::NotOpened => {
                 let last = unlock.map(|unlock| format!(" {}", say!(lang, "lock-last-opening", unlock)));
@@ -141,32 +134,24 @@ impl<'a> LockFormatter<'a> {
     }
 
     fn table(&self, servers: &[ComputerLock], footer: Vec<String>) -> Table {
-        let columns = vec![
-            Column::number(Phrase("id")),
-            Column::left(Phrase("node")),
-            Column::left(Phrase("lock-lock")),
-            Column::left(Phrase("state")),
-            Column::left(Phrase("lock-keepers")),
-            Column::left(Phrase("lock-last-open-word")),
-        ];
-        Table::new(columns, servers.iter().map(|server| self.row(server)).collect()).with_footer(footer)
-    }
-
-    fn row(&self, server: &ComputerLock) -> Vec<Cell> {
         let cell = |(word, tone): (Phrase, Tone)| Cell::phrase(self.lang, word, tone);
         let unlock_server = |unlock_server: &LockKeeper| match unlock_server.answers {
             true => unlock_server.name.clone(),
             false => format!("{} ({})", unlock_server.name, self.lang.localize(Phrase("state-silent"))),
         };
-        let unlock_servers = Vec::from_iter(server.keepers.iter().map(unlock_server)).join(", ");
-        vec![
-            server.node_id.to_string().into(),
-            server.name.as_str().into(),
-            cell(state_word(server.state())),
-            if is_locked(server) || server.is_removed { cell(lock_status_label(server)) } else { "–".into() },
-            if unlock_servers.is_empty() { "–".into() } else { unlock_servers.into() },
-            self.zone.format_minute_if_set(server.last_open_ms, self.lang).into(),
-        ]
+        let unlock_servers = |server: &ComputerLock| server.keepers.iter().map(unlock_server).join(", ");
+        Table::of(servers)
+            .number(Phrase("id"), |server| server.node_id.to_string())
+            .left(Phrase("node"), |server| &server.name)
+            .left(Phrase("lock-lock"), |server| cell(state_word(server.state())))
+            .left(Phrase("state"), |server| {
+                if is_locked(server) || server.is_removed { cell(lock_status_label(server)) } else { "–".into() }
+            })
+            .left(Phrase("lock-keepers"), |server| or_dash(text_or_null(&unlock_servers(server))))
+            .left(Phrase("lock-last-open-word"), |server| {
+                self.zone.format_minute_if_set(server.last_open_ms, self.lang)
+            })
+            .with_footer(footer)
     }
 }
 
@@ -187,11 +172,7 @@ pub(super) fn lock_json(server: &ComputerLock) -> Object {
         };
         object! { at: Option<String> = time::rfc3339(event.at_ms), kind: &str = kind, address: &str = &event.address }
     };
-    let verdict = match server.verdict() {
-        LockVerdict::NotOpened => "not_opened",
-        LockVerdict::Opened => "opened",
-        LockVerdict::Unknown | LockVerdict::Unspecified => "unknown",
-    };
+    let verdict = verdict_json_name(server.verdict());
     object! {
         node_id: u64 = server.node_id,
         name: &str = &server.name,
@@ -211,15 +192,20 @@ pub(super) fn lock_json(server: &ComputerLock) -> Object {
     }
 }
 
+pub(crate) fn verdict_json_name(verdict: LockVerdict) -> &'static str {
+    match verdict {
+        LockVerdict::NotOpened => "not_opened",
+        LockVerdict::Opened => "opened",
+        LockVerdict::Unknown | LockVerdict::Unspecified => "unknown",
+    }
+}
+
 fn is_locked(server: &ComputerLock) -> bool {
     matches!(server.state(), LockState::Locked | LockState::OldKeysMayRemain)
 }
 
 fn last_unlock(server: &ComputerLock) -> Option<&LockEvent> {
-    server
-        .events
-        .iter()
-        .find(|event| matches!(event.kind(), LockEventKind::OpenedByKeeper | LockEventKind::OpenedByCard))
+    server.events.iter().find(|it| matches!(it.kind(), LockEventKind::OpenedByKeeper | LockEventKind::OpenedByCard))
 }
 
 fn lock_status_label(server: &ComputerLock) -> (Phrase, Tone) {

@@ -3,10 +3,9 @@
 use crate::certificates::leaving_server::server_identities;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::{Column, Report, Table};
+use crate::output::{Report, Table, or_dash};
 use crate::session::Session;
-use crate::time;
-use crate::time::Zone;
+use crate::time::{self, Zone};
 use clap::Args;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -82,12 +81,8 @@ pub(super) fn to_certificate(known: &KnownCertificate) -> Certificate {
 }
 
 async fn print_certificates(session: &Session, all: Vec<KnownCertificate>) -> Result<Exit> {
-    session.print_list(&certificate_list_report(
-        session.out.lang,
-        &session.zone,
-        all,
-        &server_names_by_identity(&session.admin_cluster()?).await,
-    ))
+    let servers = server_names_by_identity(&session.admin_cluster()?).await;
+    session.print_list(&certificate_list_report(session.out.lang, &session.zone, all, &servers))
 }
 
 /// Maps each identity to the name of the node on whose server it is. Empty if no node answers.
@@ -117,46 +112,36 @@ pub(super) fn certificate_list_report(
         to_certificate(known).leased && known.revoked_ms.is_none() && known.lease_days_left != Some(0)
     };
     let lasting: Vec<String> = all.iter().filter(is_lasting).map(|known| to_certificate(known).identity).collect();
-    let (items, rows): (Vec<_>, _) = all
-        .iter()
-        .map(|known| {
-            let Certificate { serial, identity, not_after_ms, leased } = to_certificate(known);
-            let (state, description) = match known.lease_days_left {
-                _ if known.revoked_ms.is_some() => ("revoked", say!(lang, "install-lease-revoked")),
-                _ if not_after_ms < time::now_ms() => ("expired", say!(lang, "install-lease-expired")),
-                Some(0) => ("lapsed", say!(lang, "install-lease-lapsed")),
-                Some(days) => ("valid", say!(lang, "install-lease-left", days)),
-                None => ("valid", say!(lang, "install-lease-valid")),
-            };
-            // `setup` leaves one unleased certificate behind, with which it admitted the operator's leased certificate.
-            let is_replaced = !leased && known.revoked_ms.is_none() && lasting.contains(&identity);
-            let description =
-                if is_replaced { say!(lang, "install-lease-provisional", state = description) } else { description };
-            let server = servers.get(&identity);
-            let item = object! {
-                serial: &str = &serial,
-                identity: &str = &identity,
-                state: &str = state,
-                leased: bool = leased,
-                not_after: Option<String> = time::rfc3339(not_after_ms),
-                lease_days_left: Option<u32> = known.lease_days_left,
-                node: Option<&String> = server,
-            };
-            let server = server.map_or("–", String::as_str);
-            (
-                item,
-                vec![
-                    identity.into(),
-                    server.into(),
-                    description.into(),
-                    zone.format_minute(not_after_ms, lang).into(),
-                    serial.into(),
-                ],
-            )
-        })
-        .unzip();
-    let columns = [Phrase("identity"), Phrase("node"), Phrase("state"), Phrase("not-after"), Phrase("serial")]
-        .map(Column::left)
-        .into();
-    Report::many("lease_list", "certificates", items, Table::new(columns, rows))
+    let (mut items, mut rows) = (Vec::new(), Vec::new());
+    for known in &all {
+        let certificate = to_certificate(known);
+        let (state, mut description) = match known.lease_days_left {
+            _ if known.revoked_ms.is_some() => ("revoked", say!(lang, "install-lease-revoked")),
+            _ if certificate.not_after_ms < time::now_ms() => ("expired", say!(lang, "install-lease-expired")),
+            Some(0) => ("lapsed", say!(lang, "install-lease-lapsed")),
+            Some(days) => ("valid", say!(lang, "install-lease-left", days)),
+            None => ("valid", say!(lang, "install-lease-valid")),
+        };
+        // `setup` leaves one unleased certificate behind, with which it admitted the operator's leased certificate.
+        if !certificate.leased && known.revoked_ms.is_none() && lasting.contains(&certificate.identity) {
+            description = say!(lang, "install-lease-provisional", state = description);
+        }
+        items.push(object! {
+            serial: &str = &certificate.serial,
+            identity: &str = &certificate.identity,
+            state: &str = state,
+            leased: bool = certificate.leased,
+            not_after: Option<String> = time::rfc3339(certificate.not_after_ms),
+            lease_days_left: Option<u32> = known.lease_days_left,
+            node: Option<&String> = servers.get(&certificate.identity),
+        });
+        rows.push((certificate, description));
+    }
+    let table = Table::of(&rows)
+        .left(Phrase("identity"), |(certificate, _)| &certificate.identity)
+        .left(Phrase("node"), |(certificate, _)| or_dash(servers.get(&certificate.identity)))
+        .left(Phrase("state"), |(_, description)| description)
+        .left(Phrase("not-after"), |(certificate, _)| zone.format_minute(certificate.not_after_ms, lang))
+        .left(Phrase("serial"), |(certificate, _)| &certificate.serial);
+    Report::many("lease_list", "certificates", items, table)
 }

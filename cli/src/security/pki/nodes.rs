@@ -3,7 +3,7 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
-use crate::output::{Column, Report, Table};
+use crate::output::{Report, Table};
 use crate::session::Session;
 use plantao_client::AdminNode;
 use plantao_json::{Object, object};
@@ -131,10 +131,8 @@ impl NodeCertificates {
             let outcome = call(one).await.map_err(|failure| failure_detail(&failure));
             results.push(InstallResult { node: one.status.node_name.clone(), outcome });
         }
-        results.extend(
-            self.silent.iter().map(|(node, why)| InstallResult { node: node.clone(), outcome: Err(why.clone()) }),
-        );
-        results
+        let silent = self.silent.iter().cloned().map(|(node, why)| InstallResult { node, outcome: Err(why) });
+        results.into_iter().chain(silent).collect()
     }
 }
 
@@ -159,15 +157,13 @@ pub(super) fn install_results_view(kind: &'static str, head: Object, lang: Lang,
             error: Option<&String> = one.outcome.as_ref().err(),
         }
     });
-    let rows = done.iter().map(|one| {
-        let (word, detail) = match &one.outcome {
-            Ok(detail) => (Phrase("confirmed"), detail.as_str()),
-            Err(why) => (Phrase("not-done"), why.as_str()),
-        };
-        vec![one.node.as_str().into(), lang.localize(word).into(), detail.into()]
-    });
-    let columns = [Phrase("node"), Phrase("outcome"), Phrase("what")].map(Column::left);
-    Report::many(kind, "nodes", items, Table::new(columns.into(), rows.collect())).with_head(head)
+    let table = Table::of(done)
+        .left(Phrase("node"), |one| &one.node)
+        .left(Phrase("outcome"), |one| {
+            lang.localize(if one.outcome.is_ok() { Phrase("confirmed") } else { Phrase("not-done") })
+        })
+        .left(Phrase("what"), |one| one.outcome.as_ref().unwrap_or_else(|why| why));
+    Report::many(kind, "nodes", items, table).with_head(head)
 }
 
 /// Prints each node's result. If any node failed, the whole command fails.

@@ -109,11 +109,8 @@ async fn renew_nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Sess
     }
     let nodes = NodeCertificates::fetch(session, ca).await?;
     let now_ms = time::now_ms();
-    let due: Vec<&RespondingNode> = nodes
-        .responding
-        .iter()
-        .filter(|node| args.now || args.leased || node.certificate.renewal_due_ms <= now_ms)
-        .collect();
+    let is_due = |node: &&RespondingNode| args.now || args.leased || node.certificate.renewal_due_ms <= now_ms;
+    let due = Vec::from_iter(nodes.responding.iter().filter(is_due));
     let mut results = Vec::new();
     if due.is_empty() {
         let next = nodes.responding.iter().map(|node| node.certificate.renewal_due_ms).min().unwrap_or(now_ms);
@@ -172,9 +169,8 @@ async fn renew_node_certificate(
     if wanted.names.is_empty() {
         // Adds the node's host name, because other gRPC libraries verify it.
         let own = node.status.members.iter().find(|member| member.node_id == node.status.node_id);
-        wanted
-            .names
-            .extend(own.and_then(|member| NodePorts::from_peer_address(&member.peer_address)?.host.parse().ok()));
+        let ports = own.and_then(|member| NodePorts::from_peer_address(&member.peer_address));
+        wanted.names.extend(ports.and_then(|ports| ports.host.parse().ok()));
     }
     let signed = ca.sign_request(&signing_request.request_pem, &wanted, SystemTime::now())?;
     start_certificate_lease(&session.admin_cluster()?, &signed.record).await?;

@@ -1,11 +1,9 @@
 //! `plantao pki revoke` and `plantao pki crl`: revokes certificates, and signs the revocation lists that nodes check.
 
-use super::leases;
 use super::nodes::{NodeCertificates, print_install_results};
-use super::parse;
+use super::{leases, parse};
 use crate::certificates::ca::CaArgs;
-use crate::certificates::leaving_server;
-use crate::certificates::leaving_server::LeavingCertificates;
+use crate::certificates::leaving_server::{self, LeavingCertificates};
 use crate::exit::Exit;
 use crate::failure::Result;
 use crate::output::files::write_failure;
@@ -16,7 +14,7 @@ use crate::time;
 use clap::Args;
 use plantao_json::{Object, object};
 use plantao_net::identity::Identity;
-use plantao_net::pki::{CertificateAuthority, IssuedCertificate, RevocationReason, SignedRevocationLists};
+use plantao_net::pki::{CertificateAuthority, RevocationReason, SignedRevocationLists};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate};
 use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
@@ -85,7 +83,7 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit> 
         }
         return print_install_results(session, "revocation", head, &results);
     }
-    session.out.print_report(&revocation_report(session, &revoked))?;
+    session.out.print_report(&super::list_view(session.out.lang, &session.zone, &revoked))?;
     session.note(text!("pki-not-pushed"));
     Ok(Exit::Done)
 }
@@ -93,10 +91,8 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit> 
 async fn revoke_in_cluster(args: &RevokeArgs, session: &Session) -> Result<Exit> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let mut known_certificates = leases::find_certificates(&cluster, &args.whom).await?;
-    let (certificates, servers): (Vec<Certificate>, _) = (
-        known_certificates.iter().map(leases::to_certificate).collect(),
-        leases::server_names_by_identity(&cluster).await,
-    );
+    let certificates = Vec::from_iter(known_certificates.iter().map(leases::to_certificate));
+    let servers = leases::server_names_by_identity(&cluster).await;
     confirm_revocation(&certificates, args.yes, label, session)?;
     leaving_server::revoke(session, certificates.clone()).await?;
     offer_to_cancel_operators_work(args, &certificates, session).await?;
@@ -106,12 +102,8 @@ async fn revoke_in_cluster(args: &RevokeArgs, session: &Session) -> Result<Exit>
 
 /// The revocation has succeeded, and may have ended this run's own access, so an error fails the command only with `--cascade`.
 async fn offer_to_cancel_operators_work(args: &RevokeArgs, revoked: &[Certificate], session: &Session) -> Result<()> {
-    let settled = super::revoked_operators::cancel_work_of_revoked_operators(
-        revoked,
-        (args.cascade || args.yes).then_some(args.cascade),
-        session,
-    )
-    .await;
+    let ends = (args.cascade || args.yes).then_some(args.cascade);
+    let settled = super::revoked_operators::cancel_work_of_revoked_operators(revoked, ends, session).await;
     if settled.is_err() && !args.cascade {
         session.warn(text!("change-legacy-unknown"));
         return Ok(());
@@ -196,8 +188,4 @@ pub(super) fn write_atomically(file: &std::path::Path, text: &str) -> Result<()>
         .and_then(|()| std::fs::File::open(&temporary)?.sync_all())
         .and_then(|()| std::fs::rename(&temporary, file))
         .map_err(write_failure(file))
-}
-
-fn revocation_report(session: &Session, revoked: &[IssuedCertificate]) -> Report {
-    super::list_view(session.out.lang, &session.zone, revoked)
 }

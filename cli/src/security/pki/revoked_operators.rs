@@ -1,14 +1,14 @@
 //! The certificates, invitations and proposals that an operator made, which stay valid after that operator's revocation.
 
 use super::leases;
-use crate::certificates::leaving_server;
-use crate::certificates::leaving_server::short_identity;
+use crate::certificates::leaving_server::{self, short_identity};
 use crate::failure::Result;
+use crate::security::keys::is_before_key_switch;
 use crate::session::Session;
 use plantao_messages::say;
 use plantao_net::identity::{ClientRole, Identity};
 use plantao_proto::admin::v1::Certificate;
-use plantao_proto::public::v1::{self, RotationStage};
+use plantao_proto::public::v1;
 use plantao_text::text;
 
 /// Lists what the revoked operators made, and cancels it if the caller agrees. `--yes` alone cancels nothing, because a script
@@ -35,32 +35,21 @@ pub(super) async fn cancel_work_of_revoked_operators(
     known.retain(|one| one.revoked_ms.is_none() && who(&leases::to_certificate(one)).is_some_and(is_portable));
     let [keys, unknown] = [&is_theirs as &dyn Fn(&[u8]) -> bool, &<[u8]>::is_empty]
         .map(|fits| Vec::from_iter(known.iter().filter(|one| fits(&one.admitted_by)).map(leases::to_certificate)));
-    let unknown = Vec::from_iter(
-        unknown.iter().map(|one| short_identity(&one.identity)).filter(|name| !name.starts_with("operator/")),
-    );
+    let unknown = unknown.iter().map(|one| short_identity(&one.identity));
+    let unknown = Vec::from_iter(unknown.filter(|name| !name.starts_with("operator/")));
     if !unknown.is_empty() {
         session.warn(text!("change-unknown-makers", names = unknown.join(", ")));
     }
     let mut people = calls.client().list_people(v1::ListPeopleRequest::default()).await?.people;
     people.retain(|person| is_theirs(&person.invited_by));
-    let is_open = |it: &v1::Rotation| {
-        matches!(it.stage(), RotationStage::AwaitsPaper | RotationStage::AwaitsManager | RotationStage::Waiting)
-    };
-    let rotation = calls
-        .privacy_state()
-        .await?
-        .keys
-        .and_then(|keys| keys.rotation)
-        .filter(|it| is_open(it) && is_theirs(&it.proposed_by));
-
+    let rotation = calls.privacy_state().await?.keys.and_then(|keys| keys.rotation);
+    let rotation = rotation.filter(|it| is_before_key_switch(it) && is_theirs(&it.proposed_by));
     let mut lines = Vec::from_iter(keys.iter().map(|one| {
         (say!(lang, "change-its-key", name = short_identity(&one.identity)), format!("pki revoke {}", one.serial))
     }));
-    lines.extend(
-        people
-            .iter()
-            .map(|one| (say!(lang, "change-its-invitation", login = one.login), format!("person reset {}", one.login))),
-    );
+    for v1::Person { login, .. } in &people {
+        lines.push((say!(lang, "change-its-invitation", login), format!("person reset {login}")));
+    }
     lines.extend(rotation.iter().map(|_| (say!(lang, "change-its-rotation"), "keys cancel".to_owned())));
     if lines.is_empty() {
         return Ok(());

@@ -81,13 +81,10 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
     let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
     // If an interrupted switch is repeated, the signing root is already the new root.
     let root = ca.next_root().unwrap_or(ca.root_fingerprint());
-    if let Some(one) = nodes
-        .responding
-        .iter()
-        .find(|one| !one.certificate.trusted_roots.iter().any(|known| is_root_fingerprint(known, &root)))
-    {
-        let why = text!("cli-not-trust-new-root", node_name = one.status.node_name).to_string();
-        return Err(Failure::RotationStepOutOfOrder { why });
+    let trusts_root =
+        |one: &RespondingNode| one.certificate.trusted_roots.iter().any(|it| is_root_fingerprint(it, &root));
+    if let Some(one) = nodes.responding.iter().find(|one| !trusts_root(one)) {
+        return out_of_order(text!("cli-not-trust-new-root", node_name = one.status.node_name));
     }
     check_root_is_trusted_locally(session, &root)?;
     let old: Vec<&RespondingNode> =
@@ -97,7 +94,7 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
         warn_of_lagging_web_apps(session, &nodes, &ca, &root).await?;
     }
     if old.is_empty() && ca.next_root().is_none() && !is_begun {
-        return Err(Failure::RotationStepOutOfOrder { why: ROTATION_NOT_STARTED.to_string() });
+        return out_of_order(ROTATION_NOT_STARTED);
     }
     let others = identities_losing_access(session, &nodes, &ca, &root).await?.len();
     let names: Vec<_> = old.iter().map(|one| one.status.node_name.clone()).collect();
@@ -129,27 +126,26 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
 async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit> {
     let (mut ca, nodes) = open_ca_and_nodes(&args.step, session).await?;
     if ca.next_root().is_some() {
-        let why = Phrase("cli-new-root-not-sign").to_string();
-        return Err(Failure::RotationStepOutOfOrder { why });
+        return out_of_order(Phrase("cli-new-root-not-sign"));
     }
     let root = ca.root_fingerprint();
     if let Some(one) = nodes.responding.iter().find(|one| !is_root_fingerprint(&one.certificate.root, &root)) {
-        let name = &one.status.node_name;
-        let why = text!("cli-shows-certificate-under-old-root", name).to_string();
-        return Err(Failure::RotationStepOutOfOrder { why });
+        return out_of_order(text!("cli-shows-certificate-under-old-root", name = one.status.node_name));
     }
     let has_old_root = plantao_net::pki::root_fingerprints(ca.roots_pem().as_bytes())?.len() > 1
         || nodes.responding.iter().any(|one| one.certificate.trusted_roots.len() > 1);
     if !has_old_root && ca.issued_certificates()?.iter().all(|record| record.root == Some(root.to_string())) {
-        return Err(Failure::RotationStepOutOfOrder { why: ROTATION_NOT_STARTED.to_string() });
+        return out_of_order(ROTATION_NOT_STARTED);
     }
     let losing_access = identities_losing_access(session, &nodes, &ca, &root).await?;
     let others = losing_access.len();
     if others > 0 && !args.leave_behind {
         print_operator_access_hint(session, &losing_access);
-        let names = losing_access.join(", ");
-        let why = text!("cli-certificates-of-people-and-programs", others, names).to_string();
-        return Err(Failure::RotationStepOutOfOrder { why });
+        return out_of_order(text!(
+            "cli-certificates-of-people-and-programs",
+            others,
+            names = losing_access.join(", ")
+        ));
     }
     check_root_is_trusted_locally(session, &root)?;
     print_who_loses_access(session, &losing_access);
@@ -173,6 +169,10 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit> {
     session.note(text!("pki-finished", bundle));
     session.note(text!("pki-copy-stick"));
     Ok(exit)
+}
+
+fn out_of_order<T>(why: impl ToString) -> Result<T> {
+    Err(Failure::RotationStepOutOfOrder { why: why.to_string() })
 }
 
 /// Opens the CA, and returns it with the nodes if it is safe to change their certificates.
@@ -200,11 +200,8 @@ async fn push_revocation_lists(ca: &CertificateAuthority, nodes: &NodeCertificat
 fn check_root_is_trusted_locally(session: &Session, root: &Fingerprint) -> Result<()> {
     let ca = context::resolve_context(&session.global)?.context.ca;
     let pem = std::fs::read(&ca).map_err(|source| Failure::ReadFile { path: ca.clone(), source })?;
-    if plantao_net::pki::root_fingerprints(&pem)?.contains(root) {
-        return Ok(());
-    }
-    let why = text!("cli-lacks-new-root", ca).to_string();
-    Err(Failure::RotationStepOutOfOrder { why })
+    let is_trusted = plantao_net::pki::root_fingerprints(&pem)?.contains(root);
+    if is_trusted { Ok(()) } else { out_of_order(text!("cli-lacks-new-root", ca)) }
 }
 
 /// Copies the CA's roots into a context that `setup` created. The files of any other context are left to their owner.
@@ -217,11 +214,8 @@ fn copy_roots_to_context(session: &Session, ca: &CertificateAuthority) -> Result
 }
 
 async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> Result<()> {
-    let (Some(context), Some(own)) =
-        (operator_certificate::context_created_by_setup(session), operator_certificate::own_certificate(session))
-    else {
-        return Ok(());
-    };
+    let Some(context) = operator_certificate::context_created_by_setup(session) else { return Ok(()) };
+    let Some(own) = operator_certificate::own_certificate(session) else { return Ok(()) };
     let root = Some(ca.root_fingerprint().to_string());
     let is_new = ca.issued_certificates()?.iter().any(|record| record.serial == own.serial && record.root == root);
     if let (Identity::Unit { name, .. }, false, true) = (&own.identity, is_new, own.marks.leased) {
@@ -259,14 +253,11 @@ async fn identities_losing_access(
     let known = known_certificates(session).await?;
     let mut left = unrenewed_identities(&issued, &known, &root.to_string(), unix_seconds(SystemTime::now()));
     // A certificate that was signed for a web app counts only once the web app uses it.
-    left.extend(
-        web_apps::web_apps_under_old_root(nodes, ca, root).await?.into_iter().map(|(.., record)| record.identity),
-    );
+    let web_apps = web_apps::web_apps_under_old_root(nodes, ca, root).await?;
+    left.extend(web_apps.into_iter().map(|(.., record)| record.identity));
     let is_unique = |name: &str| left.iter().filter(|other| short_identity(other) == name).count() == 1;
-    Ok(left
-        .iter()
-        .map(|one| if is_unique(short_identity(one)) { short_identity(one) } else { one.as_str() }.to_owned())
-        .collect())
+    let names = left.iter().map(|one| if is_unique(short_identity(one)) { short_identity(one) } else { one });
+    Ok(names.map(str::to_owned).collect())
 }
 
 /// The people and programs that have a working certificate, but none under `root`.

@@ -20,9 +20,9 @@ use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
 use plantao_json::object;
-use plantao_messages::runbook::{RunbookCluster, RunbookNode};
+use plantao_messages::Lang;
+use plantao_messages::runbook::{self, RunbookCluster, RunbookNode};
 use plantao_messages::todo::RUNBOOKS;
-use plantao_messages::{Lang, runbook};
 use plantao_proto::admin::v1::settle_todo_request::Decision;
 use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, SettleTodoRequest, StepDone};
 use plantao_text::{Phrase, text};
@@ -52,7 +52,7 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit> {
     let probes = status::poll_status(&cluster).await;
     let answers: Vec<GetStatusResponse> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).cloned().collect();
     let Some(mut description) = describe_cluster(&answers) else {
-        return Err(Failure::Connect { why: status::first_error(&probes) });
+        return Err(status::connect_failure(&probes));
     };
     let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
     let seen = status::ClusterStatus::merge(&probes);

@@ -2,6 +2,7 @@
 
 use crate::clinic::import::words::{abbreviate_list, json_key};
 use crate::output::escape::sanitize;
+use crate::output::group_by_key;
 use plantao_import::{FileReport, ImportReport};
 use plantao_import_read::{PartFormat, TableLayout};
 use plantao_messages::{Lang, codes, say};
@@ -34,7 +35,7 @@ pub(in crate::clinic::import) fn files(report: &ImportReport, lang: Lang) -> Vec
     if passed_over > 0 {
         lines.push(say!(lang, "import-passed-over", count = passed_over));
     }
-    let ignored = report.files.iter().filter(|file| !file.is_read && !file.needs_attention).collect();
+    let ignored = report.files.iter().filter(|file| !file.is_read && !file.needs_attention);
     for files in group_by_key(ignored, |file| file.code) {
         let why = files[0].code.and_then(codes::find_code).map(|code| code.description(lang)).unwrap_or_default();
         lines.push(say!(lang, "import-files-ignored", why, names = join_file_names(&files, lang)));
@@ -53,16 +54,9 @@ fn describe_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> 
     let Some(layout @ TableLayout { kind, .. }) = &files[0].table else { return Vec::new() };
     let kind = json_key(kind);
     let entries = files.iter().map(|file| file.entries).sum::<u64>();
-    let mut lines = vec![format!(
-        "  {}",
-        say!(
-            lang,
-            "import-file-read",
-            name = join_file_names(files, lang),
-            format = say!(lang, "import-table-kind", key = kind),
-            entries
-        )
-    )];
+    let name = join_file_names(files, lang);
+    let format = say!(lang, "import-table-kind", key = kind);
+    let mut lines = vec![format!("  {}", say!(lang, "import-file-read", name, format, entries))];
     // The text of a nightly import ends up in logs, so only a dry run shows values.
     let mut explained =
         if is_dry_run { describe_columns_with_samples(layout, lang) } else { describe_column_mapping(layout, lang) };
@@ -92,10 +86,8 @@ fn describe_column_mapping(TableLayout { columns, .. }: &TableLayout, lang: Lang
 fn describe_columns_with_samples(TableLayout { columns, questions, .. }: &TableLayout, lang: Lang) -> Vec<String> {
     let heads = Vec::from_iter(columns.iter().enumerate().map(|(at, column)| {
         let title = if column.title.is_empty() { format!("#{}", at + 1) } else { column.title.clone() };
-        let becomes = column.meaning.map_or_else(
-            || say!(lang, "import-kept"),
-            |it| say!(lang, "import-meaning", key = &json_key(it)).to_owned(),
-        );
+        let meaning = column.meaning.map(|it| say!(lang, "import-meaning", key = &json_key(it)));
+        let becomes = meaning.unwrap_or_else(|| say!(lang, "import-kept"));
         format!("{title} → {becomes}{}", if questions.columns.contains(&at) { " (?)" } else { "" })
     }));
     let width = heads.iter().map(|head| head.chars().count()).max().unwrap_or(0).min(LINE_CHARS / 2);
@@ -104,34 +96,17 @@ fn describe_columns_with_samples(TableLayout { columns, questions, .. }: &TableL
 }
 
 fn describe_format(files: &[&FileReport], lang: Lang) -> Vec<String> {
-    let key = json_key(files[0].format);
-    let name = say!(lang, "import-format", key);
+    let format = say!(lang, "import-format", key = json_key(files[0].format));
     if files.len() > FILES_SHOWN || !matches!(files[0].format, PartFormat::Fhir | PartFormat::Calendar) {
-        return vec![format!("  {}", say!(lang, "import-files-of-format", format = name, count = files.len()))];
+        return vec![format!("  {}", say!(lang, "import-files-of-format", format, count = files.len()))];
     }
-    files
-        .iter()
-        .map(|file| {
-            format!("  {}", say!(lang, "import-file-read", name = file.file, format = name, entries = file.entries))
-        })
-        .collect()
+    let lines =
+        files.iter().map(|file| say!(lang, "import-file-read", name = file.file, format, entries = file.entries));
+    lines.map(|line| format!("  {line}")).collect()
 }
 
 fn join_file_names(files: &[&FileReport], lang: Lang) -> String {
     abbreviate_list(&files.iter().map(|file| file.file.as_str()).collect::<Vec<_>>(), NAMES_SHOWN, lang)
-}
-
-/// Groups files by key, in the order of each group's first file. No group is empty.
-fn group_by_key<K: PartialEq>(files: Vec<&FileReport>, key_of: impl Fn(&FileReport) -> K) -> Vec<Vec<&FileReport>> {
-    let mut groups: Vec<(K, Vec<&FileReport>)> = Vec::new();
-    for file in files {
-        let key = key_of(file);
-        match groups.iter_mut().find(|(known, _)| *known == key) {
-            Some((_, group)) => group.push(file),
-            None => groups.push((key, vec![file])),
-        }
-    }
-    groups.into_iter().map(|(_, group)| group).collect()
 }
 
 fn wrap_lines(items: impl Iterator<Item = String>) -> Vec<String> {

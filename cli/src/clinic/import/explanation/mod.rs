@@ -52,18 +52,13 @@ impl ImportExplanation<'_> {
     fn remark_lines(&self) -> Vec<String> {
         let Self { report, lang, .. } = *self;
         let erased: Vec<&str> = report.erased_places.iter().take(ERASED_SHOWN).map(String::as_str).collect();
+        let ImportReport { images_without_consent: without_consent, patients_from_agenda: from_agenda, .. } = *report;
         let remarks = [
             (report.blocks.read, say!(lang, "import-blocks", count = report.blocks.read)),
             (report.awaiting_clinician, say!(lang, "import-awaiting-clinician", count = report.awaiting_clinician)),
             (report.encaixes, say!(lang, "import-encaixes", count = report.encaixes)),
-            (
-                report.images_without_consent,
-                say!(lang, "import-images-without-consent", count = report.images_without_consent),
-            ),
-            (
-                report.patients_from_agenda,
-                say!(lang, "import-patients-from-agenda", count = report.patients_from_agenda),
-            ),
+            (without_consent, say!(lang, "import-images-without-consent", count = without_consent)),
+            (from_agenda, say!(lang, "import-patients-from-agenda", count = from_agenda)),
             (report.of_erased_patients, say!(lang, "import-of-erased-patients", count = report.of_erased_patients)),
             (report.of_erased_patients, say!(lang, "import-erased-places", places = erased.join(", "))),
         ];
@@ -88,17 +83,15 @@ impl ImportExplanation<'_> {
     fn rows_with_doubtful_patient(&self) -> Vec<String> {
         let Self { report, lang, .. } = *self;
         let line = |it: &DoubtfulStoredItem| {
-            let place = ImportProblem { file: &it.file, line: it.line, ..ImportProblem::default() }
-                .location(Frontend::Terminal(lang));
+            let problem = ImportProblem { file: &it.file, line: it.line, ..ImportProblem::default() };
+            let place = problem.location(Frontend::Terminal(lang));
             format!(
                 "  {}",
                 say!(lang, "import-stored-item", place, id = it.id, patient = it.patient_id, code = it.code)
             )
         };
-        with_title(
-            say!(lang, "import-stored-in-doubt", count = report.stored_in_doubt.len()),
-            report.stored_in_doubt.iter().map(line),
-        )
+        let rows = &report.stored_in_doubt;
+        with_title(say!(lang, "import-stored-in-doubt", count = rows.len()), rows.iter().map(line))
     }
 
     fn set_aside_lines(&self) -> Vec<String> {
@@ -163,11 +156,9 @@ impl ImportExplanation<'_> {
             let known = report.stopped_code.and_then(codes::find_code);
             let why = known
                 .map_or_else(|| why.clone(), |code| format!("{} (PLT-{:04})", code.description(lang), code.number));
-            let is_denied = report.stopped_code == Some(code::DENIED);
-            lines.push(if is_denied {
-                say!(lang, "import-denied", why)
-            } else {
-                say!(lang, "cli-import-stopped", why)
+            lines.push(match report.stopped_code {
+                Some(code::DENIED) => say!(lang, "import-denied", why),
+                _ => say!(lang, "cli-import-stopped", why),
             });
             lines.extend(report.is_dry_run.then(|| say!(lang, "import-dry-run")));
         } else {
@@ -181,9 +172,7 @@ impl ImportExplanation<'_> {
         let has_remarks = report.set_aside_count + report.duplicate_count > 0 || !self.remark_lines().is_empty();
         match (report.change_count(), report.issue_count) {
             (changes, 0) if report.is_dry_run => say!(lang, "import-dry-run-clean", changes),
-            (changes, problems) if report.is_dry_run => {
-                say!(lang, "import-dry-run-with-problems", changes, count = problems)
-            }
+            (changes, count) if report.is_dry_run => say!(lang, "import-dry-run-with-problems", changes, count),
             (0, problems @ 1..) => say!(lang, "import-nothing-imported", count = problems),
             (_, problems @ 1..) => say!(lang, "import-done-in-part", count = problems),
             _ if !report.refused_rows.is_empty() => say!(lang, "import-rows-wait", count = report.refused_rows.len()),
