@@ -85,7 +85,8 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit> {
     let remembered = RememberedDisks::load(session);
     target::check_copy_not_nested(&target)?;
     if !args.folder {
-        target::check_mounted(&target, &[cluster_archive.copies.as_slice(), &remembered.disks].concat())?;
+        let known = [cluster_archive.copies.as_slice(), &remembered.disks].concat();
+        target::check_mounted(&target, &known, session.out.lang)?;
     }
     let country = choose_country(&args.country, &target, &cluster_archive, session).await?;
     if target.kind() != CopyKind::Bucket {

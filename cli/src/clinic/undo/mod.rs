@@ -19,7 +19,7 @@ use clap::{Args, Subcommand};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::apply_restore_response::Done;
 use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
-use plantao_text::{code, text};
+use plantao_text::{Phrase, code, text};
 use scope::ScopeArgs;
 use view::UndoPlan;
 
@@ -49,7 +49,7 @@ pub(crate) struct ApplyArgs {
 
 fn parse_plan_number(text: &str) -> Result<String, &'static str> {
     let is_valid = (PLAN_DIGITS..=64).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    if is_valid { Ok(text.to_lowercase()) } else { Err("8 to 64 hexadecimal digits") }
+    if is_valid { Ok(text.to_lowercase()) } else { Err(Phrase("cli-8-to-64-digits").local()) }
 }
 
 pub(crate) async fn run(command: UndoCommand, session: &Session) -> Result<Exit> {
