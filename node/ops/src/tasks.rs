@@ -145,22 +145,11 @@ impl Task {
     /// observable. All others may assume a served level.
     const fn runs_at_any_format_level(self) -> bool {
         use Task::*;
-        matches!(
-            self,
-            PublicPort | AdminPort | PeerPort | Tunnels | Links | Peers | Names | Tls | Leases | TimeFloor | Outages
-        ) || matches!(
-            self,
-            Leader
-                | LeadershipHistory
-                | Succession
-                | StalledLeader
-                | Members
-                | Upgrade
-                | Unseal
-                | UnlockServer
-                | OwnLock
-        ) || matches!(self, Checkpoints | Snapshots | HistoryCheck | Compact | Archive | DiskSpace | DiskProbe)
-            || matches!(self, Health | Claims | Survey | Scrapes | Events | NodeMetrics | DiskMetrics)
+        matches!(self, PublicPort | AdminPort | PeerPort | Tunnels | Links | Peers | Names | Tls | Leases | TimeFloor)
+            || matches!(self, Leader | LeadershipHistory | Succession | StalledLeader | Members | Upgrade)
+            || matches!(self, Unseal | UnlockServer | OwnLock)
+            || matches!(self, Checkpoints | Snapshots | HistoryCheck | Compact | Archive | DiskSpace | DiskProbe)
+            || matches!(self, Health | Outages | Claims | Survey | Scrapes | Events | NodeMetrics | DiskMetrics)
     }
 }
 
@@ -299,43 +288,24 @@ async fn supervise(
         let how = if ended.is_err() { "panicked" } else { "ended" };
         let panics::Panic { location: place, reason } = ended.err().unwrap_or_default();
         let name = task.name();
-        let description = task.description();
+        let does = task.description();
         let next = match (task.policy(), &mut make) {
             (FailurePolicy::Restart, Some(make)) => make,
             (FailurePolicy::RunWithout, _) => {
-                error!(
-                    task = name,
-                    does = description,
-                    how,
-                    place,
-                    reason,
-                    "a background task failed; the node goes on without it"
-                );
+                error!(task = name, does, how, place, reason, "a background task failed; the node goes on without it");
                 return;
             }
             (FailurePolicy::StopNode | FailurePolicy::Restart, _) => {
                 error!(
                     task = name,
-                    does = description,
-                    how,
-                    place,
-                    reason,
-                    "a background task failed, and the node cannot do without"
+                    does, how, place, reason, "a background task failed, and the node cannot do without"
                 );
                 report.shared.fatal.send_replace(Some(task));
                 return;
             }
         };
         let pause_ms = millis(pause);
-        error!(
-            task = name,
-            does = description,
-            how,
-            place,
-            reason,
-            pause_ms,
-            "a background task failed; it starts again"
-        );
+        error!(task = name, does, how, place, reason, pause_ms, "a background task failed; it starts again");
         sleep(pause).await;
         pause = (pause * 2).min(PAUSE_MAX);
         run = next();

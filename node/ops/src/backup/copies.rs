@@ -93,15 +93,14 @@ impl BackupCopy {
         let days = self.age_ms() / DAY_MS;
         let missing = self.row.content.missing_chunks;
         let late = self.is_overdue().then(|| match self.kind() {
-            Some(CopyKind::Bucket) => BUCKET_LATE.finding_with([&name, &hours]),
-            _ if self.predates_restore => COPY_LATE_SINCE_RESTORE.finding_with([&name, &days]),
-            _ => COPY_LATE.finding_with([&name, &days]),
+            Some(CopyKind::Bucket) => BUCKET_LATE.with([&name, &hours]),
+            _ if self.predates_restore => COPY_LATE_SINCE_RESTORE.with([&name, &days]),
+            _ => COPY_LATE.with([&name, &days]),
         });
-        let lacks = (missing > 0)
-            .then(|| COPY_LACKS.finding_with([&missing, &name, &shell_word(self.location()), &self.short_id()]));
-        let faults =
-            hide_all_but_first([self.row.failure.map(|code| COPY_FAILED.finding_with([&name, &code])), late, lacks]);
-        faults.into_iter().map(|fault| fault.about_subject(0, name)).collect()
+        let lacks =
+            (missing > 0).then(|| COPY_LACKS.with([&missing, &name, &shell_word(self.location()), &self.short_id()]));
+        let faults = hide_all_but_first([self.row.failure.map(|code| COPY_FAILED.with([&name, &code])), late, lacks]);
+        faults.into_iter().map(|fault| fault.about(0, name)).collect()
     }
 
     /// Returns the finding that no recent trial has restored this copy. A trial is a task only where the cluster would record it.
@@ -109,9 +108,9 @@ impl BackupCopy {
         let place = shell_word(self.location());
         let copy = self.short_id();
         match self.kind().filter(|_| self.records_checks) {
-            Some(CopyKind::Disk) => DISK_UNTRIED.finding_with([&name, &place, &copy]),
-            Some(CopyKind::Bucket) => BUCKET_UNTRIED.finding_with([&name, &place, &copy]),
-            _ => COPY_UNTRIED.finding_with([]),
+            Some(CopyKind::Disk) => DISK_UNTRIED.with([&name, &place, &copy]),
+            Some(CopyKind::Bucket) => BUCKET_UNTRIED.with([&name, &place, &copy]),
+            _ => COPY_UNTRIED.finding(),
         }
     }
 

@@ -102,8 +102,8 @@ impl CertificateLeases {
             }
         }
         if !due.is_empty() {
-            propose_as_node(&self.requests, &self.tls.identity(), Command::NoteCertificateUse(NoteCertificateUse(due)))
-                .await?;
+            let command = Command::NoteCertificateUse(NoteCertificateUse(due));
+            propose_as_node(&self.requests, &self.tls.identity(), command).await?;
         }
         reported.serials.extend(used.into_iter().map(|certificate| certificate.serial));
         Ok(())

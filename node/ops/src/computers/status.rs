@@ -44,11 +44,10 @@ kinds! {
     NEVER_PROTECTED(name): Task(Soon) => { scope: Leader, id: "computer-{name}", task: tasks::NO_COMPUTER_BACKUP };
 }
 
+type Result<T> = std::result::Result<T, ViewFault>;
+
 /// Judges each of these computers as of now.
-pub(crate) fn backup_statuses(
-    requests: &Requests,
-    rows: Vec<ComputerRow>,
-) -> Result<Vec<(ComputerRow, BackupStatus)>, ViewFault> {
+pub(crate) fn backup_statuses(requests: &Requests, rows: Vec<ComputerRow>) -> Result<Vec<(ComputerRow, BackupStatus)>> {
     // This is asked every second, and many clusters back up no computer.
     if rows.is_empty() {
         return Ok(Vec::new());
@@ -61,37 +60,32 @@ pub(crate) fn backup_statuses(
 
 /// Whether a renewal, a key rotation or a restore has invalidated the computer's script. Only a new backup proves that it has a
 /// new one.
-pub(crate) fn needs_new_script(view: &dyn View, row: &ComputerRow, status: BackupStatus) -> Result<bool, ViewFault> {
+pub(crate) fn needs_new_script(view: &dyn View, row: &ComputerRow, status: BackupStatus) -> Result<bool> {
     let ended = exposure_ended_at(view)?.max(last_restored_at(view)?).max(todo_done_at(view, &renewal_id(&row.name))?);
     Ok(status.state != ComputerBackupState::Removed && status.last_backup.is_some() && status.last_backup < ended)
 }
 
 /// Returns the reasons why a restore of this computer could fail. The first finding explains the others.
-pub(crate) fn backup_faults(
-    requests: &Requests,
-    row: &ComputerRow,
-    status: BackupStatus,
-) -> Result<Vec<Finding>, ViewFault> {
+pub(crate) fn backup_faults(requests: &Requests, row: &ComputerRow, status: BackupStatus) -> Result<Vec<Finding>> {
     // restic's pruning may delete packs that no index names before it replaces the index.
     let name = &row.name;
     let is_pruning = row.damage.is_none() && row.may_prune(requests.consensus().cluster_time());
     let faults = hide_all_but_first([
-        (status.state == ComputerBackupState::NeedsRepair && !is_pruning)
-            .then(|| COMPUTER_DAMAGED.finding_with([name])),
-        status.is_expired.then(|| COMPUTER_EXPIRED.finding_with([name])),
-        row.failed_at.map(|_| COMPUTER_FAILED.finding_with([name])),
-        status.is_late.then(|| COMPUTER_LATE.finding_with([name])),
-        needs_new_script(requests.view(), row, status)?.then(|| OLD_SCRIPT.finding_with([name])),
+        (status.state == ComputerBackupState::NeedsRepair && !is_pruning).then(|| COMPUTER_DAMAGED.with([name])),
+        status.is_expired.then(|| COMPUTER_EXPIRED.with([name])),
+        row.failed_at.map(|_| COMPUTER_FAILED.with([name])),
+        status.is_late.then(|| COMPUTER_LATE.with([name])),
+        needs_new_script(requests.view(), row, status)?.then(|| OLD_SCRIPT.with([name])),
     ]);
     // The old script is the likely cause of a late backup, so that task stays visible beside the fault.
     let shown = |fault: Finding| Finding {
         is_hidden: fault.is_hidden && !(fault.is_of_kind(&OLD_SCRIPT) && status.is_late),
         ..fault
     };
-    Ok(faults.into_iter().map(|fault| shown(fault).about_subject(0, name)).collect())
+    Ok(faults.into_iter().map(|fault| shown(fault).about(0, name)).collect())
 }
 
-pub(crate) fn check_computer_backups(requests: &Requests, findings: &mut Vec<Finding>) -> Result<(), ViewFault> {
+pub(crate) fn check_computer_backups(requests: &Requests, findings: &mut Vec<Finding>) -> Result<()> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
     for (row, status) in backup_statuses(requests, rows::computers(view)?)? {
@@ -102,14 +96,14 @@ pub(crate) fn check_computer_backups(requests: &Requests, findings: &mut Vec<Fin
         findings.extend(backup_faults(requests, &row, status)?);
         // The account is renewed, and nothing shows yet that the computer has its new script.
         if !status.is_expired && status.last_protected < exposure_ended_at(view)? {
-            findings.push(COMPUTER_EXPIRED.finding_with([name]).into_hidden());
+            findings.push(COMPUTER_EXPIRED.with([name]).into_hidden());
         }
         let age_ms = row.second_writer_at.map(|at| at.millis().abs_diff(now.millis()));
         if age_ms.is_some_and(|age_ms| age_ms < SECOND_WRITER_MS.max(2 * row.interval_ms)) {
-            findings.push(COMPUTER_TWICE.finding_with([name]));
+            findings.push(COMPUTER_TWICE.with([name]));
         }
         if row.used_bytes > row.quota_bytes / 10 * 9 {
-            findings.push(QUOTA_NEARLY_USED.finding_with([name]));
+            findings.push(QUOTA_NEARLY_USED.with([name]));
         }
     }
     Ok(())

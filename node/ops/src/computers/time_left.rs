@@ -36,12 +36,8 @@ pub(crate) fn copy_time_left_ms(
         return Ok(None);
     };
     let (mut pace, mut since) = (CopyRate::default(), ClusterTime::default());
-    let recent = computers::rows::file_arrivals(
-        view,
-        computer.id,
-        first.number.saturating_sub(RECENT_FILES),
-        RECENT_FILES as usize + 1,
-    )?;
+    let from = first.number.saturating_sub(RECENT_FILES);
+    let recent = computers::rows::file_arrivals(view, computer.id, from, RECENT_FILES as usize + 1)?;
     for file in recent.iter().filter(|file| file.number <= first.number) {
         let Some(row) = computers::rows::backup_file(view, computer.id, file.file)? else { continue };
         since = since.max(row.stored_at);

@@ -55,10 +55,8 @@ impl ErasureDriver {
                 && due <= minute
             {
                 self.report_empty_outbox(due, minute).await?;
-                if leads
-                    && privacy::units_lacking_outbox_report(self.view(), due, self.requests.consensus().cluster_time())?
-                        .is_empty()
-                {
+                let now = || self.requests.consensus().cluster_time();
+                if leads && privacy::units_lacking_outbox_report(self.view(), due, now())?.is_empty() {
                     self.propose_and_wait(Command::Erase(Erase(row.number))).await?;
                 }
             }
@@ -102,15 +100,11 @@ impl ErasureDriver {
         if self.is_unit && !has_reported && OutboxRequests::new(&self.requests).is_outbox_drained() {
             // A unit logs the tokens of every due erasure first: the leader may lack the root key, and one report releases them
             // all.
-            for row in rows::open_erasures(self.view())? {
-                if matches!(row.stage, ErasureProgress::Waiting(due) if due <= minute) {
-                    for one in row.patients {
-                        if let Some(note) =
-                            PatientRegistry::new(&self.requests).erasure_tokens_command(one.patient).await?
-                        {
-                            self.propose_and_wait(Command::NoteErasureTokens(note)).await?;
-                        }
-                    }
+            let mut erasures = rows::open_erasures(self.view())?;
+            erasures.retain(|row| matches!(row.stage, ErasureProgress::Waiting(due) if due <= minute));
+            for one in erasures.into_iter().flat_map(|row| row.patients) {
+                if let Some(note) = PatientRegistry::new(&self.requests).erasure_tokens_command(one.patient).await? {
+                    self.propose_and_wait(Command::NoteErasureTokens(note)).await?;
                 }
             }
             self.propose_and_wait(Command::NoteDrained(NoteDrained(minute))).await?;

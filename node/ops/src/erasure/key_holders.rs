@@ -27,12 +27,18 @@ pub(crate) struct KeyLocation {
     pub(crate) name: String,
     /// Distinguishes places that have the same name.
     pub(crate) label: String,
-    pub(crate) is_bucket: bool,
+
     pub(crate) is_in_use: bool,
     pub(crate) state: KeyLocationState,
     pub(crate) chunks_left: u64,
     /// The last update of a copy, if that came after the erasure.
     pub(crate) updated_at: Option<ClusterTime>,
+}
+
+impl KeyLocation {
+    pub(crate) fn is_bucket(&self) -> bool {
+        matches!(self.holder, KeyHolder::Copy(_)) && is_bucket_url(&self.name)
+    }
 }
 
 /// The state of an erasure that was carried out.
@@ -56,13 +62,9 @@ impl ErasureReport {
         let state = |holder, is_in_use: bool, clean_since: Option<ClusterTime>| {
             // `Stolen` takes precedence, because a stolen disk may have been copied before it was found and destroyed.
             let destroyed = rows::declared_destroyed_at(view, holder)?.map(KeyLocationState::Destroyed);
-            let declared = rows::declared_stolen_at(view, holder)?
-                .map(KeyLocationState::Stolen)
-                .or(destroyed)
-                .filter(|_| !is_in_use);
-            Ok::<_, ViewFault>(
-                clean_since.map(KeyLocationState::Clean).or(declared).unwrap_or(KeyLocationState::Waiting),
-            )
+            let stolen = rows::declared_stolen_at(view, holder)?.map(KeyLocationState::Stolen);
+            let declared = stolen.or(destroyed).filter(|_| !is_in_use).unwrap_or(KeyLocationState::Waiting);
+            Ok::<_, ViewFault>(clean_since.map_or(declared, KeyLocationState::Clean))
         };
         for (node, row) in rows::every_node(view)? {
             let holder = KeyHolder::Node(node);
@@ -70,18 +72,9 @@ impl ErasureReport {
             let purged = purge::last_purge(view, node)?;
             let state = state(holder, is_in_use, number.filter(|number| purged.number >= *number).map(|_| purged.at))?;
             let chunks_left = chunks.get(&node).copied().unwrap_or(0);
-            let label = format!("{} ({node})", row.description.name);
             let name = row.description.name;
-            locations.push(KeyLocation {
-                holder,
-                name,
-                label,
-                is_bucket: false,
-                is_in_use,
-                state,
-                chunks_left,
-                updated_at: None,
-            });
+            let label = format!("{name} ({node})");
+            locations.push(KeyLocation { holder, name, label, is_in_use, state, chunks_left, updated_at: None });
         }
         let forgotten = rows::forgotten_copies(view)?.into_iter().map(|(id, row)| (id, (row, false)));
         let copies = forgotten.chain(rows::archive_copies(view)?.into_iter().map(|(id, row)| (id, (row, true))));
@@ -94,25 +87,13 @@ impl ErasureReport {
             let seen_at =
                 last_restored_at(view)?.filter(|_| is_in_use).map_or(row.backed_up_at, |at| at.max(row.backed_up_at));
             let state = state(holder, is_in_use, (keys_from >= Some(erased_at)).then_some(seen_at))?;
-            locations.push(KeyLocation {
-                holder,
-                is_bucket: is_bucket_url(&name),
-                name,
-                label,
-                is_in_use,
-                state,
-                chunks_left: 0,
-                updated_at: Some(row.backed_up_at).filter(|at| *at > erased_at),
-            });
+
+            let updated_at = Some(row.backed_up_at).filter(|at| *at > erased_at);
+            locations.push(KeyLocation { holder, name, label, is_in_use, state, chunks_left: 0, updated_at });
         }
         let restored_at = last_restored_at(view)?.filter(|at| *at >= erased_at);
-        Ok(Some(Self {
-            pending_item_count: pending_item_count(view, &patients)?,
-            erasure,
-            erased_at,
-            locations,
-            restored_at,
-        }))
+        let pending_item_count = pending_item_count(view, &patients)?;
+        Ok(Some(Self { pending_item_count, erasure, erased_at, locations, restored_at }))
     }
 
     pub(crate) fn is_complete(&self) -> bool {
@@ -127,10 +108,8 @@ impl ErasureReport {
         let time = |time: ClusterTime| format_rfc3339(time.millis());
         let person = |actor: Option<Actor>| {
             let Some(actor) = actor else { return Ok::<_, Error>(None) };
-            let name = rows::person(view, actor.id)?
-                .map(|row| Profiles::new(requests).decrypt_profile(&row))
-                .transpose()?
-                .map(|one| one.name);
+            let profile = rows::person(view, actor.id)?.map(|row| Profiles::new(requests).decrypt_profile(&row));
+            let name = profile.transpose()?.map(|one| one.name);
             Ok(Some(json!({ "id": actor.id.to_string(), "name": name })))
         };
         let (basis, legal_basis) = match erasure.basis {
@@ -145,7 +124,7 @@ impl ErasureReport {
         let locations = self.locations.iter().map(|place| {
             let (kind, id) = match place.holder {
                 KeyHolder::Node(node) => ("node", node.to_string()),
-                KeyHolder::Copy(copy) => (if place.is_bucket { "bucket" } else { "disk" }, copy.to_string()),
+                KeyHolder::Copy(copy) => (if place.is_bucket() { "bucket" } else { "disk" }, copy.to_string()),
             };
             let (state, since) = match place.state {
                 KeyLocationState::Waiting => ("waiting", None),
@@ -189,9 +168,8 @@ impl ErasureReport {
 fn chunks_left(view: &dyn View, patients: &BTreeSet<PatientId>) -> Result<BTreeMap<NodeId, u64>, ViewFault> {
     let is_theirs = |patient: Option<PatientId>| patient.is_some_and(|id| patients.contains(&id));
     let mut left = BTreeMap::new();
-    for (id, upload) in
-        rows::closed_uploads(view, rows::PAGE_ROWS_MAX)?.iter().filter(|(_, row)| is_theirs(row.patient))
-    {
+    let uploads = rows::closed_uploads(view, rows::PAGE_ROWS_MAX)?;
+    for (id, upload) in uploads.iter().filter(|(_, row)| is_theirs(row.patient)) {
         let chunks: usize =
             rows::parts(view, *id, None, rows::PAGE_ROWS_MAX)?.iter().map(|(_, part)| part.chunks.len()).sum();
         upload.placement.iter().for_each(|node| *left.entry(*node).or_default() += chunks as u64);

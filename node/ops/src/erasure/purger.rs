@@ -14,7 +14,7 @@ use plantao_net::identity::Identity;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::pipeline::{Requests, propose_as_node};
 use plantao_node_clinic::privacy::Privacy;
-use plantao_node_raft::consensus::DiskSpace;
+use plantao_node_raft::consensus::{DiskSpace, MemberStatus};
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::ops::purge::{NotePurged, PurgeRow};
 use plantao_node_rules::{Command, NodeId};
@@ -80,26 +80,19 @@ impl KeyPurger {
 
     async fn purge_destroyed_keys(&self, wanted: PurgeRow, last_purge: u64) -> anyhow::Result<()> {
         let consensus = self.requests.consensus();
-        ensure!(
-            consensus.disk_space().local_space() <= DiskSpace::Enough,
-            "the disk has no room for a new copy of the database"
-        );
-        ensure!(
-            self.archiver.refresh_key_files(wanted.key_changes, STEP_TIME_MAX).await,
-            "the archive has not replaced its keys; if it is turned off, remove its folder"
-        );
+        let has_room = consensus.disk_space().local_space() <= DiskSpace::Enough;
+        ensure!(has_room, "the disk has no room for a new copy of the database");
+        let is_refreshed = self.archiver.refresh_key_files(wanted.key_changes, STEP_TIME_MAX).await;
+        ensure!(is_refreshed, "the archive has not replaced its keys; if it is turned off, remove its folder");
 
         self.log.start_new_file().await?;
         let old_files = self.closed_log_files()?;
         // A log file is deleted only when a later entry is purged, so append one.
         let mut index = self.report_purge(last_purge).await?;
-        let has_it = |member: &plantao_node_raft::consensus::MemberStatus| {
-            member.matched >= Some(index) || !links::is_reachable(consensus, member.id)
-        };
-        self.wait_until(FOLLOWERS_WAIT_MAX, || {
-            Ok(!consensus.is_leader() || consensus.status().members.iter().all(has_it))
-        })
-        .await?;
+        let has_it =
+            |member: &MemberStatus| member.matched >= Some(index) || !links::is_reachable(consensus, member.id);
+        let have_caught_up = || Ok(!consensus.is_leader() || consensus.status().members.iter().all(has_it));
+        self.wait_until(FOLLOWERS_WAIT_MAX, have_caught_up).await?;
         let started_at = Instant::now();
         let mut term = consensus.status().term;
         while !consensus.advance_log_purge(index).await? {
@@ -121,10 +114,8 @@ impl KeyPurger {
         });
         let old_rows = rewriting.await??;
         let is_gone = || Ok(old_files.iter().chain([&old_rows]).all(|path| !path.exists()));
-        ensure!(
-            self.wait_until(STEP_TIME_MAX, is_gone).await?,
-            "old files of the log or of the database are still there"
-        );
+        let are_deleted = self.wait_until(STEP_TIME_MAX, is_gone).await?;
+        ensure!(are_deleted, "old files of the log or of the database are still there");
         let folders = [self.data.log_dir(), self.data.state_dir()];
         blocking(move || folders.iter().filter(|folder| folder.exists()).try_for_each(|folder| sync_dir(folder)))
             .await??;
@@ -165,13 +156,9 @@ impl KeyPurger {
     }
 
     /// Waits until `holds` returns `true`. Returns `false` on a timeout.
-    async fn wait_until(
-        &self,
-        timeout: Duration,
-        condition: impl Fn() -> anyhow::Result<bool>,
-    ) -> anyhow::Result<bool> {
+    async fn wait_until(&self, timeout: Duration, holds: impl Fn() -> anyhow::Result<bool>) -> anyhow::Result<bool> {
         let started_at = Instant::now();
-        while !condition()? {
+        while !holds()? {
             if started_at.elapsed() >= timeout {
                 return Ok(false);
             }

@@ -30,11 +30,7 @@ pub(super) struct AcmeSession {
 
 impl AcmeSession {
     /// Creates an ACME account, which also accepts the CA's terms of service.
-    pub(super) async fn register_account(
-        directory: &str,
-        roots_pem: &str,
-        generation: u32,
-    ) -> anyhow::Result<AcmeAccount> {
+    pub(super) async fn register(directory: &str, roots_pem: &str, generation: u32) -> anyhow::Result<AcmeAccount> {
         let terms = NewAccount { contact: &[], terms_of_service_agreed: true, only_return_existing: false };
         let builder = Account::builder_with_http(Box::new(AcmeHttpClient::new(roots_pem)?));
         let (_, credentials) = builder.create(&terms, directory.to_owned(), None).await?;
@@ -126,17 +122,13 @@ fn certificate_identifier(key: &GatewayCertificate) -> Option<CertificateIdentif
 /// Requests a challenge from the gateway, as the CA will. This uses up none of the few failed validations that a CA allows.
 pub(super) async fn probe_http_challenge(name: &str, port: u16, thumbprint: &str) -> anyhow::Result<()> {
     const TOKEN: &str = "plantao";
-    let answer = AcmeHttpClient::new("")?
-        .client
-        .get(format!("http://{name}:{port}{}{TOKEN}", challenge::CHALLENGE_PATH))
-        .send()
-        .await?;
-    ensure!(
-        read_body(answer).await? == format!("{TOKEN}.{thumbprint}").as_bytes(),
-        Phrase("service-another-server-answers")
-    );
+    let url = format!("http://{name}:{port}{}{TOKEN}", challenge::CHALLENGE_PATH);
+    let body = read_body(AcmeHttpClient::new("")?.client.get(url).send().await?).await?;
+    ensure!(body == format!("{TOKEN}.{thumbprint}").as_bytes(), Phrase("service-another-server-answers"));
     Ok(())
 }
+
+type AcmeRequest = http::Request<BodyWrapper<Bytes>>;
 
 #[derive(Clone)]
 struct AcmeHttpClient {
@@ -146,12 +138,11 @@ struct AcmeHttpClient {
 impl AcmeHttpClient {
     fn new(roots_pem: &str) -> anyhow::Result<Self> {
         let builder = transport::http::client_builder(REQUEST_TIME_MAX).user_agent("plantao");
-        Ok(Self {
-            client: builder.tls_certs_merge(reqwest::Certificate::from_pem_bundle(roots_pem.as_bytes())?).build()?,
-        })
+        let roots = reqwest::Certificate::from_pem_bundle(roots_pem.as_bytes())?;
+        Ok(Self { client: builder.tls_certs_merge(roots).build()? })
     }
 
-    async fn send(self, request: http::Request<BodyWrapper<Bytes>>) -> anyhow::Result<BytesResponse> {
+    async fn send(self, request: AcmeRequest) -> anyhow::Result<BytesResponse> {
         let answer = self.client.execute(request.map(reqwest::Body::wrap).try_into()?).await?;
         let (mut parts, ()) = http::Response::new(()).into_parts();
         (parts.status, parts.headers) = (answer.status(), answer.headers().clone());
@@ -160,10 +151,7 @@ impl AcmeHttpClient {
 }
 
 impl HttpClient for AcmeHttpClient {
-    fn request(
-        &self,
-        request: http::Request<BodyWrapper<Bytes>>,
-    ) -> BoxFuture<'static, Result<BytesResponse, instant_acme::Error>> {
+    fn request(&self, request: AcmeRequest) -> BoxFuture<'static, Result<BytesResponse, instant_acme::Error>> {
         let sending = self.clone().send(request);
         Box::pin(async { sending.await.map_err(|error| instant_acme::Error::Other(format!("{error:#}").into())) })
     }

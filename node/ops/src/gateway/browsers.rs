@@ -24,14 +24,14 @@ const ADMISSION_GRACE: Duration = Duration::from_secs(5 * 60);
 const SIGN_IN_NOTED_EVERY_MS: i64 = 3_600_000;
 /// Why a browser asks for admission.
 #[derive(Clone, Copy)]
-pub(crate) enum AdmissionRequestReason<'a> {
+pub(crate) enum AdmissionReason<'a> {
     /// The browser has given up on its unit's web app, or works through the gateway already.
     Ordinary,
     /// The web app's answer is only late. The browser comes from the public address of the nodes `co_located`.
     AnswerLate { co_located: &'a [u64] },
 }
 
-pub(crate) enum BrowserAdmissionVerdict {
+pub(crate) enum Admission {
     Granted(Browser),
     /// The unit's web app has lost its address. That can last for weeks, so only the unit's own internet link counts as inside.
     WebAppMoved(Browser),
@@ -67,10 +67,8 @@ impl UnitOutages {
         self.by_node.retain(|_, outage| outage.last_seen.elapsed() <= ADMISSION_GRACE);
         if is_down {
             let now = Instant::now();
-            self.by_node
-                .entry(node)
-                .or_insert(UnitOutage { last_seen: now, is_address_lost: false, logged_at: BTreeMap::new() })
-                .last_seen = now;
+            let new = UnitOutage { last_seen: now, is_address_lost: false, logged_at: BTreeMap::new() };
+            self.by_node.entry(node).or_insert(new).last_seen = now;
         }
         self.by_node.get_mut(&node)
     }
@@ -89,13 +87,10 @@ impl Gateway {
     pub(crate) fn list_browsers_in_use(&self) -> Result<Vec<(Browser, BrowserStatus)>, Error> {
         let view = &**self.requests().state();
         let now = self.requests().time_of_day()?;
-        let judged = rows::browsers(view)?.into_iter().map(|browser| Ok((browser.status(view, now)?, browser)));
-        let judged: Vec<_> = judged.collect::<Result<_, Error>>()?;
-        Ok(judged
-            .into_iter()
-            .filter(|(status, _)| *status != BrowserStatus::Lapsed)
-            .map(|(status, browser)| (browser, status))
-            .collect())
+        let judged = rows::browsers(view)?.into_iter().map(|one| one.status(view, now).map(|status| (one, status)));
+        let mut judged = judged.collect::<Result<Vec<_>, _>>()?;
+        judged.retain(|(_, status)| *status != BrowserStatus::Lapsed);
+        Ok(judged)
     }
 
     /// Records that `person` has signed in with this browser at this node's web app.
@@ -107,7 +102,7 @@ impl Gateway {
         };
         let view = requests.view();
         if !self.browser_with_status(&id)?.is_some_and(|(known, _)| is_fresh(&known))
-            || !plantao_node_rules::ops::gateway::rows::has_signed_in_at_clinic(view, &id, person)?
+            || !rows::has_signed_in_at_clinic(view, &id, person)?
         {
             self.propose_as_node(Command::NoteBrowser(NoteBrowser::new(view, id, kind, person)?)).await?;
         }
@@ -119,25 +114,21 @@ impl Gateway {
         &self,
         id: Tag,
         person: Option<ActorId>,
-        reason: AdmissionRequestReason<'_>,
-    ) -> Result<BrowserAdmissionVerdict, Error> {
+        reason: AdmissionReason<'_>,
+    ) -> Result<Admission, Error> {
         let browser = match self.browser_with_status(&id)? {
-            None => return Ok(BrowserAdmissionVerdict::Unknown),
-            Some((_, BrowserStatus::Suspended)) => return Ok(BrowserAdmissionVerdict::Suspended),
+            None => return Ok(Admission::Unknown),
+            Some((_, BrowserStatus::Suspended)) => return Ok(Admission::Suspended),
             Some((browser, _)) => browser,
         };
         let home = browser.node.get();
         let offers = match reason {
-            AdmissionRequestReason::Ordinary => {
-                self.self_checks_reported_by(&self.requests().consensus().status(), home)
-            }
+            AdmissionReason::Ordinary => self.self_checks_reported_by(&self.consensus().status(), home),
             // The unit's link carries this request, and its server answers neither inside the clinic nor over that link.
-            AdmissionRequestReason::AnswerLate { co_located }
-                if co_located.contains(&home) && self.is_peer_overdue(home) =>
-            {
+            AdmissionReason::AnswerLate { co_located } if co_located.contains(&home) && self.is_peer_overdue(home) => {
                 None
             }
-            AdmissionRequestReason::AnswerLate { .. } => return Ok(BrowserAdmissionVerdict::NotNeeded),
+            AdmissionReason::AnswerLate { .. } => return Ok(Admission::NotNeeded),
         };
         let has = |check| offers.is_some_and(|offers| offers.has(check));
         let is_down = !has(SelfCheck::ServesOwnStaff) || has(SelfCheck::WebAppLostAddress);
@@ -159,7 +150,7 @@ impl Gateway {
             BrowserUse::Unlogged(NoteGatewayUse { browser: id, is_first: outage.logged_at.is_empty(), person })
         };
         match use_state() {
-            BrowserUse::NoOutage => return Ok(BrowserAdmissionVerdict::NotNeeded),
+            BrowserUse::NoOutage => return Ok(Admission::NotNeeded),
             BrowserUse::Logged => {}
             BrowserUse::Unlogged(_) => {
                 let _turn = self.shared.admission_lock.lock().await;
@@ -172,11 +163,7 @@ impl Gateway {
                 }
             }
         }
-        Ok(if is_address_lost {
-            BrowserAdmissionVerdict::WebAppMoved(browser)
-        } else {
-            BrowserAdmissionVerdict::Granted(browser)
-        })
+        Ok(if is_address_lost { Admission::WebAppMoved(browser) } else { Admission::Granted(browser) })
     }
 
     pub(super) async fn propose_as_node(&self, command: Command) -> Result<(), Error> {

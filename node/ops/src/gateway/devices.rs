@@ -20,10 +20,9 @@ impl Gateway {
             let own = open.row.validity.filter(|_| open.row.account.is_empty()).map_or(0, |(from, _)| from.millis());
             format!("{}:{} {own}", open.row.name, open.row.ports.browsers)
         });
-        let gates = self.requests().consensus().status().members.into_iter().filter(|one| !one.member.keyed);
-        let text = String::from_iter(
-            name.into_iter().chain(gates.map(|one| format!(" {} {}", one.id, one.member.peer_address))),
-        );
+        let gates = self.consensus().status().members.into_iter().filter(|one| !one.member.keyed);
+        let gates = gates.map(|one| format!(" {} {}", one.id, one.member.peer_address));
+        let text = String::from_iter(name.into_iter().chain(gates));
         blake3::hash(text.as_bytes()).as_bytes().first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1))
     }
 
@@ -62,10 +61,8 @@ impl Gateway {
     async fn invalidate_failover_evidence(&self, web_app_mark: u64) -> Result<(), Error> {
         // After a power cut, the rows may still lack the newest evidence.
         self.requests().wait_for_consistency(plantao_node_clinic::pipeline::Consistency::Linearizable).await?;
-        if devices(self.requests().view())?
-            .iter()
-            .any(|device| device.is_reach_evidence_outdated(self.requests().node(), web_app_mark))
-        {
+        let node = self.requests().node();
+        if devices(self.requests().view())?.iter().any(|device| device.is_reach_evidence_outdated(node, web_app_mark)) {
             self.propose_as_node(Command::NoteWebAppFingerprint(NoteWebAppFingerprint(web_app_mark))).await?;
         }
         Ok(())

@@ -26,8 +26,8 @@ mod public_service;
 pub(crate) mod readiness;
 mod renewal;
 
-pub(crate) use browsers::{AdmissionRequestReason, BrowserAdmissionVerdict};
-pub(crate) use opening::{CertificateSource, OpenGatewayError, OpenGatewayRequest};
+pub(crate) use browsers::{Admission, AdmissionReason};
+pub(crate) use opening::{CertificateSource, OpenError, OpenRequest};
 pub(crate) use own_web_app::WebAppReport;
 pub(crate) use readiness::{FailoverProblem, FailoverReadiness};
 
@@ -39,6 +39,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
 use plantao_node_clinic::pipeline::{Error, Requests};
+use plantao_node_raft::consensus::Consensus;
 use plantao_node_raft::transport::{AdmissionLists, Tunnels};
 use plantao_node_rules::ops::gateway as rules;
 use plantao_node_rules::ops::gateway::GatewayConfig;
@@ -108,18 +109,15 @@ struct Observations {
 
 impl Gateway {
     pub fn new(parts: GatewayParts) -> Self {
-        let open_state = watch::Sender::new(None);
-        let observations = Mutex::default();
-        Self {
-            shared: Arc::new(GatewayShared {
-                parts,
-                open_state,
-                observations,
-                operator_lock: Default::default(),
-                admission_lock: Default::default(),
-                probe_now: Default::default(),
-            }),
-        }
+        let shared = GatewayShared {
+            parts,
+            open_state: watch::Sender::new(None),
+            observations: Mutex::default(),
+            operator_lock: Default::default(),
+            admission_lock: Default::default(),
+            probe_now: Default::default(),
+        };
+        Self { shared: Arc::new(shared) }
     }
 
     /// Runs the gateway's background work. Never returns.
@@ -139,6 +137,10 @@ impl Gateway {
 
     pub(crate) fn requests(&self) -> &Requests {
         &self.shared.parts.requests
+    }
+
+    fn consensus(&self) -> &Consensus {
+        self.requests().consensus()
     }
 
     /// Returns the gateway's cached state, which is up to half a second old, or `None` if the gateway is closed.

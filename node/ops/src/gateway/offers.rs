@@ -11,7 +11,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(3);
 
 impl Gateway {
     pub(crate) fn own_gateway_self_checks(&self) -> SelfCheckFlags {
-        let consensus = self.requests().consensus();
+        let consensus = self.consensus();
         let condition = self.shared.parts.outages.availability();
         let writes = (condition.is_confirmed || condition.lasting < ELECTION_TIME_MAX)
             && !self.requests().keyring().is_sealed()
@@ -29,12 +29,12 @@ impl Gateway {
 
     /// Returns the self-checks that `node` last reported, or `None` if the node is silent.
     pub(super) fn self_checks_reported_by(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckFlags> {
-        SelfCheckFlags::reported_by(self.requests().consensus(), status, node, SILENCE_MAX)
+        SelfCheckFlags::reported_by(self.consensus(), status, node, SILENCE_MAX)
     }
 
     /// Whether `node` has just fallen silent, which [`Self::self_checks_reported_by`] believes only seconds later.
     pub(super) fn is_peer_overdue(&self, node: u64) -> bool {
-        self.requests().consensus().reachability().is_hello_overdue(node, Instant::now())
+        self.consensus().reachability().is_hello_overdue(node, Instant::now())
     }
 
     /// Lists the units that report `offer`. Voters come first, because they notice soonest that another unit has stopped.

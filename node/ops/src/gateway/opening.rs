@@ -26,7 +26,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 const PROPAGATION_TIME_MAX: Duration = Duration::from_secs(15);
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
-pub(crate) struct OpenGatewayRequest {
+pub(crate) struct OpenRequest {
     pub(crate) name: String,
     pub(crate) ports: GatewayPorts,
     pub(crate) source: CertificateSource,
@@ -49,7 +49,7 @@ pub(crate) enum CertificateSource {
 
 /// The reason why a request left the gateway unchanged.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum OpenGatewayError {
+pub(crate) enum OpenError {
     #[error("{}", Phrase("service-obstacle-no-gate"))]
     NoOffSiteNode,
     #[error("{}", text!("service-obstacle-name", value = _0))]
@@ -105,8 +105,8 @@ impl Gateway {
     pub(crate) async fn open_gateway(
         &self,
         operator: Actor,
-        request: OpenGatewayRequest,
-    ) -> Result<Option<String>, OpenGatewayError> {
+        request: OpenRequest,
+    ) -> Result<Option<String>, OpenError> {
         let _turn = self.shared.operator_lock.lock().await;
         let mut previous = self.check_and_load_gateway(&request).await?;
         let account = match &request.source {
@@ -116,15 +116,10 @@ impl Gateway {
             CertificateSource::Supplied { .. } | CertificateSource::LastSupplied => None,
         };
         let mut next = self.build_draft(&previous, account.as_ref(), request).await?;
-        let exposed = previous
-            .secrets
-            .account
-            .clone()
-            .filter(|own| own.generation != self.first_epoch_after_exposure() && account.is_some());
-        let exposed = previous.secrets.exposed_account.clone().or(exposed);
-        if let Err(obstacle) =
-            self.activate_gateway(operator, &previous, &mut next, account.as_ref().map(|it| &it.session)).await
-        {
+        let is_exposed = |own: &AcmeAccount| own.generation != self.first_epoch_after_exposure() && account.is_some();
+        let exposed = previous.secrets.exposed_account.clone().or(previous.secrets.account.clone().filter(is_exposed));
+        let session = account.as_ref().map(|it| &it.session);
+        if let Err(obstacle) = self.activate_gateway(operator, &previous, &mut next, session).await {
             // Keep a first certificate despite the failure, because CAs issue only a few for one name.
             let is_first = previous.gateway_certificate().is_none() && next.gateway_certificate().is_some();
             self.store_draft(operator, &if is_first { next.into_closed() } else { previous }).await?;
@@ -132,12 +127,8 @@ impl Gateway {
         }
         let Some(exposed) = &exposed else { return Ok(None) };
         let key = previous.gateway_certificate();
-        let retiring = async {
-            AcmeSession::open(exposed)
-                .await?
-                .revoke_and_deactivate(key.as_ref().map(GatewayCertificate::leaf_der))
-                .await
-        };
+        let leaf = key.as_ref().map(GatewayCertificate::leaf_der);
+        let retiring = async { AcmeSession::open(exposed).await?.revoke_and_deactivate(leaf).await };
         Ok(retiring.await.err().map(|error| format!("{error:#}")))
     }
 
@@ -150,17 +141,15 @@ impl Gateway {
 
     /// Runs the checks that change nothing, and returns the current gateway. If none ever existed, it is closed and has no
     /// secrets.
-    async fn check_and_load_gateway(&self, request: &OpenGatewayRequest) -> Result<GatewayDraft, OpenGatewayError> {
+    async fn check_and_load_gateway(&self, request: &OpenRequest) -> Result<GatewayDraft, OpenError> {
         let requests = self.requests();
         requests.catch_up().await?;
         if !self.reaches_off_site_node(&requests.consensus().status()) {
-            return Err(OpenGatewayError::NoOffSiteNode);
+            return Err(OpenError::NoOffSiteNode);
         }
-        let lookup =
-            timeout_at(Instant::now() + PROPAGATION_TIME_MAX, tokio::net::lookup_host((request.name.as_str(), 0)))
-                .await;
-        if !matches!(lookup, Ok(Ok(_))) {
-            return Err(OpenGatewayError::Name(request.name.clone()));
+        let lookup = tokio::net::lookup_host((request.name.as_str(), 0));
+        if !matches!(timeout_at(Instant::now() + PROPAGATION_TIME_MAX, lookup).await, Ok(Ok(_))) {
+            return Err(OpenError::Name(request.name.clone()));
         }
         let Some(row) = self.config_row()? else {
             let row = GatewayConfig {
@@ -187,7 +176,7 @@ impl Gateway {
         gateway: &mut GatewayDraft,
         directory: &str,
         roots_pem: &str,
-    ) -> Result<AcmeOrderAccount, OpenGatewayError> {
+    ) -> Result<AcmeOrderAccount, OpenError> {
         let generation = self.first_epoch_after_exposure();
         let mut own = gateway.secrets.account.iter().chain(&gateway.secrets.next_account);
         let existing = own.find(|own| own.directory == directory && own.generation == generation).cloned();
@@ -196,16 +185,13 @@ impl Gateway {
         let opening = async {
             let stored = match existing.clone() {
                 Some(own) => AcmeAccount { roots_pem, ..own },
-                None => AcmeSession::register_account(directory, &roots_pem, generation).await?,
+                None => AcmeSession::register(directory, &roots_pem, generation).await?,
             };
             let session = AcmeSession::open(&stored).await?;
-            Ok(AcmeOrderAccount {
-                caa_record: caa::caa_record_text(&session.caa_identity().await?, session.account_url()),
-                stored,
-                session,
-            })
+            let caa_record = caa::caa_record_text(&session.caa_identity().await?, session.account_url());
+            Ok(AcmeOrderAccount { caa_record, stored, session })
         };
-        let account = opening.await.map_err(OpenGatewayError::CertificateAuthority)?;
+        let account = opening.await.map_err(OpenError::CertificateAuthority)?;
         if existing.is_none() {
             gateway.secrets.next_account = Some(account.stored.clone());
             if gateway.gateway_certificate().is_none() && gateway.secrets.account.is_none() {
@@ -221,9 +207,9 @@ impl Gateway {
         &self,
         previous: &GatewayDraft,
         account: Option<&AcmeOrderAccount>,
-        request: OpenGatewayRequest,
-    ) -> Result<GatewayDraft, OpenGatewayError> {
-        let OpenGatewayRequest { name, ports, source } = request;
+        request: OpenRequest,
+    ) -> Result<GatewayDraft, OpenError> {
+        let OpenRequest { name, ports, source } = request;
         let mut next = previous.clone();
         account.into_iter().for_each(|account| next.use_account(account));
         let GatewayDraft { mut row, mut secrets } = next;
@@ -238,36 +224,30 @@ impl Gateway {
         let (certificate_pem, key_pem) = match source {
             CertificateSource::Acme { needs_caa, .. } => {
                 let record = || format!("{name}. CAA {}", row.caa_record);
-                if needs_caa
-                    && !caa::caa_allows_only(&name, &row.caa_record)
-                        .await
-                        .map_err(|_| OpenGatewayError::Dns(record()))?
-                {
-                    return Err(OpenGatewayError::Caa(record()));
+                let lookup_failed = |_| OpenError::Dns(record());
+                if needs_caa && !caa::caa_allows_only(&name, &row.caa_record).await.map_err(lookup_failed)? {
+                    return Err(OpenError::Caa(record()));
                 }
-                return Ok(GatewayDraft {
-                    row: GatewayConfig { is_open: true, name, ports, needs_caa, ..row },
-                    secrets,
-                });
+                let row = GatewayConfig { is_open: true, name, ports, needs_caa, ..row };
+                return Ok(GatewayDraft { row, secrets });
             }
             CertificateSource::Supplied { certificate_pem, key_pem } => (certificate_pem, key_pem),
             CertificateSource::LastSupplied if row.account.is_empty() => {
                 (secrets.certificate_pem.clone(), secrets.key_pem.clone())
             }
             CertificateSource::LastSupplied => {
-                return Err(
-                    Error::Invalid { field: "acme_directory", why: Phrase("service-must-begin-with-https") }.into()
-                );
+                let why = Phrase("service-must-begin-with-https");
+                return Err(Error::Invalid { field: "acme_directory", why }.into());
             }
         };
         let key = GatewayCertificate::from_pem(&name, &certificate_pem, &key_pem)
-            .map_err(|error| OpenGatewayError::Certificate(Text::from_display(&error)))?;
+            .map_err(|error| OpenError::Certificate(Text::from_display(&error)))?;
         let (from, until) = certificate_validity(&key);
-        if !(from..until).contains(&self.requests().consensus().corrected_clock_time()) {
-            return Err(OpenGatewayError::Certificate(Phrase("service-not-valid-today").into()));
+        if !(from..until).contains(&self.consensus().corrected_clock_time()) {
+            return Err(OpenError::Certificate(Phrase("service-not-valid-today").into()));
         }
         if is_exposed && key_pem == secrets.key_pem {
-            return Err(OpenGatewayError::Certificate(Phrase("service-key-in-use-before-key").into()));
+            return Err(OpenError::Certificate(Phrase("service-key-in-use-before-key").into()));
         }
         secrets = GatewaySecrets { certificate_pem, key_pem, account: None, ..secrets };
         (row.account, row.thumbprint, row.caa_record) = Default::default();
@@ -282,7 +262,7 @@ impl Gateway {
         previous: &GatewayDraft,
         gateway: &mut GatewayDraft,
         session: Option<&AcmeSession>,
-    ) -> Result<(), OpenGatewayError> {
+    ) -> Result<(), OpenError> {
         let name = gateway.row.name.clone();
         let ports = gateway.row.ports;
         let mut meanwhile = if previous.row.is_open { previous.clone() } else { gateway.clone() };
@@ -294,32 +274,29 @@ impl Gateway {
             self.store_draft(operator, &meanwhile).await?;
         }
         let open = meanwhile.row.ports;
-        check_ports_reachable(&name, ports, |port| [open.browsers, open.programs].contains(&port)).await?;
+        check_ports(&name, ports, |port| [open.browsers, open.programs].contains(&port)).await?;
         if let Some(session) = session {
-            retry_until_reachable(&name, ports.challenge, || {
-                acme::probe_http_challenge(&name, ports.challenge, session.thumbprint())
-            })
-            .await?;
+            let probe = || acme::probe_http_challenge(&name, ports.challenge, session.thumbprint());
+            retry_until_reachable(&name, ports.challenge, probe).await?;
             let own = gateway.row.validity.and(gateway.gateway_certificate());
-            let now = self.requests().consensus().corrected_clock_time();
+            let now = self.consensus().corrected_clock_time();
             let advice = async { session.suggested_renewal_time(own.as_ref()?).await }.await.map(|(from, _)| from);
             if gateway.row.validity.is_none_or(|validity| renewal_time(validity, advice) <= now) {
-                (gateway.secrets.certificate_pem, gateway.secrets.key_pem) = session
-                    .order_certificate(&name, own.as_ref())
-                    .await
-                    .map_err(OpenGatewayError::CertificateAuthority)?;
+                let ordered = session.order_certificate(&name, own.as_ref()).await;
+                (gateway.secrets.certificate_pem, gateway.secrets.key_pem) =
+                    ordered.map_err(OpenError::CertificateAuthority)?;
             }
         }
         let key = gateway.gateway_certificate().ok_or_else(|| {
-            OpenGatewayError::CertificateAuthority(anyhow::anyhow!(Phrase("service-certificate-for-another-name")))
+            OpenError::CertificateAuthority(anyhow::anyhow!(Phrase("service-certificate-for-another-name")))
         })?;
         (gateway.row.validity, gateway.row.generation) =
             (Some(certificate_validity(&key)), self.first_epoch_after_exposure());
         gateway.secrets.exposed_account = None;
         self.store_draft(operator, gateway).await?;
-        check_ports_reachable(&name, ports, |_| true).await?;
+        check_ports(&name, ports, |_| true).await?;
         // A cluster that serves only programs has no web app that could answer the probe.
-        if self.units_reporting_flag(&self.requests().consensus().status(), SelfCheck::ServesOwnStaff).is_empty() {
+        if self.units_reporting_flag(&self.consensus().status(), SelfCheck::ServesOwnStaff).is_empty() {
             return Ok(());
         }
         let probe = || async {
@@ -334,14 +311,8 @@ impl Gateway {
     }
 
     async fn store_draft(&self, operator: Actor, gateway: &GatewayDraft) -> Result<(), Error> {
-        self.propose_config_row(
-            operator,
-            GatewayConfig {
-                secrets: People::new(self.requests()).encrypt_gateway_secrets(&gateway.secrets)?,
-                ..gateway.row.clone()
-            },
-        )
-        .await
+        let secrets = People::new(self.requests()).encrypt_gateway_secrets(&gateway.secrets)?;
+        self.propose_config_row(operator, GatewayConfig { secrets, ..gateway.row.clone() }).await
     }
 
     async fn propose_config_row(&self, operator: Actor, row: GatewayConfig) -> Result<(), Error> {
@@ -352,24 +323,18 @@ impl Gateway {
     }
 }
 
-async fn check_ports_reachable(
-    name: &str,
-    ports: GatewayPorts,
-    is_open: impl Fn(u16) -> bool,
-) -> Result<(), OpenGatewayError> {
+async fn check_ports(name: &str, ports: GatewayPorts, is_open: impl Fn(u16) -> bool) -> Result<(), OpenError> {
     for port in [ports.browsers, ports.programs] {
         if port != 0 && is_open(port) {
             let address = format!("{name}:{port}");
-            retry_until_reachable(name, port, || async {
-                Ok(Network::System.connect(&address, None).await.map(drop)?)
-            })
-            .await?;
+            let connect = || async { Ok(Network::System.connect(&address, None).await.map(drop)?) };
+            retry_until_reachable(name, port, connect).await?;
         }
     }
     Ok(())
 }
 
-async fn retry_until_reachable<F>(name: &str, port: u16, attempt: impl Fn() -> F) -> Result<(), OpenGatewayError>
+async fn retry_until_reachable<F>(name: &str, port: u16, attempt: impl Fn() -> F) -> Result<(), OpenError>
 where
     F: Future<Output = anyhow::Result<()>>,
 {
@@ -382,5 +347,5 @@ where
             break;
         }
     }
-    Err(OpenGatewayError::Port(format!("{name}:{port}"), why))
+    Err(OpenError::Port(format!("{name}:{port}"), why))
 }

@@ -69,13 +69,8 @@ impl Gateway {
                 let (uses, used) = watch::channel(Instant::now());
                 let carrying = forward_connection(visitor, source, self.clone(), to, serving_unit.subscribe(), uses);
                 // An error on a visitor's connection needs no handling.
-                seats
-                    .add(TrackedConnection {
-                        source,
-                        last_used: used,
-                        task: tokio::spawn(async { drop(carrying.await) }),
-                    })
-                    .await;
+                let task = tokio::spawn(async { drop(carrying.await) });
+                seats.add(TrackedConnection { source, last_used: used, task }).await;
             }
         };
         tokio::join!(queue_new_connections(&listener, arrive), seating, self.choose_serving_unit(offer, &serving_unit));
@@ -84,7 +79,7 @@ impl Gateway {
     /// Keeps the same serving unit until it is silent, or until it cannot work and another unit can.
     async fn choose_serving_unit(&self, offer: SelfCheck, serving_unit: &watch::Sender<Option<u64>>) {
         loop {
-            let status = self.requests().consensus().status();
+            let status = self.consensus().status();
             let mut fit = self.units_reporting_flag(&status, offer);
             let current = *serving_unit.borrow();
             // The staff of an overdue unit are about to arrive. Programs are connected all day, and a false alarm would cut them.
@@ -109,9 +104,8 @@ impl Gateway {
         loop {
             let (visitor, source) = accept_connection(&listener).await;
             let thumbprint = self.open_state().map(|open| open.row.thumbprint.clone()).unwrap_or_default();
-            let task = tokio::spawn(async {
-                drop(timeout(WAIT_MAX, challenge::serve_acme_challenge(visitor, thumbprint)).await)
-            });
+            let serving = challenge::serve_acme_challenge(visitor, thumbprint);
+            let task = tokio::spawn(async { drop(timeout(WAIT_MAX, serving).await) });
             let (_, last_used) = watch::channel(Instant::now());
             seats.add(TrackedConnection { source, last_used, task }).await;
         }
@@ -182,9 +176,8 @@ async fn forward_connection(
     let found = timeout(WAIT_MAX, serving_unit.wait_for(Option::is_some)).await?.ok().and_then(|node| *node);
     let node = found.ok_or(io::ErrorKind::NotConnected)?;
     let copying = async {
-        let mut unit = timeout(WAIT_MAX, gateway.shared.parts.tunnels.open_stream_without_relay(node, to))
-            .await?
-            .map_err(io::Error::other)?;
+        let opening = gateway.shared.parts.tunnels.open_stream_without_relay(node, to);
+        let mut unit = timeout(WAIT_MAX, opening).await?.map_err(io::Error::other)?;
         if to == TunnelPort::Page {
             let consensus = gateway.requests().consensus();
             unit.write_all(&VisitorOrigin::of_visitor(source, &consensus.reachability().caller_ips()).encode()).await?;

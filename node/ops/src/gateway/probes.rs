@@ -42,7 +42,7 @@ impl Gateway {
             if std::mem::replace(&mut fingerprint, self.config_fingerprint()) != fingerprint {
                 self.observations().probe.reached_gateway = false;
             }
-            let status = self.requests().consensus().status();
+            let status = self.consensus().status();
             // A silent off-site node and stopped web apps have their own warnings.
             let can_answer = self.reaches_off_site_node(&status)
                 && !self.units_reporting_flag(&status, SelfCheck::ServesVisitors).is_empty();
@@ -80,9 +80,7 @@ impl Gateway {
     }
 
     async fn wait_for_config_change(&self, fingerprint: u64) {
-        while self.config_fingerprint() == fingerprint
-            && self.reaches_off_site_node(&self.requests().consensus().status())
-        {
+        while self.config_fingerprint() == fingerprint && self.reaches_off_site_node(&self.consensus().status()) {
             sleep(POLL_INTERVAL).await;
         }
     }

@@ -8,8 +8,8 @@ use crate::signals::links;
 use crate::signals::self_checks::SelfCheck;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::consensus::RaftStatus;
-use plantao_node_rules::ops::gateway::BrowserStatus;
 use plantao_node_rules::ops::gateway::devices::{ClinicDevice, devices};
+use plantao_node_rules::ops::gateway::{BrowserStatus, GatewayConfig};
 use std::time::Duration;
 
 const DAY_MS: i64 = 86_400_000;
@@ -69,7 +69,7 @@ pub(crate) enum FailoverProblem {
 
 impl FailoverProblem {
     /// Returns the name of the matching case of check D38.
-    pub(crate) const fn finding_case_name(self) -> &'static str {
+    pub(crate) const fn case_name(self) -> &'static str {
         match self {
             Self::SecondUnit => "one-unit",
             Self::Gateway => "closed",
@@ -99,17 +99,15 @@ pub(crate) struct FailoverReadiness {
 
 impl Gateway {
     pub(crate) fn failover_readiness(&self) -> Result<Vec<FailoverReadiness>, Error> {
-        let consensus = self.requests().consensus();
+        let consensus = self.consensus();
         let open = self.open_state();
         let status = consensus.status();
         let browsers = self.list_browsers_in_use()?;
         let view = self.requests().view();
         let now = self.requests().time_of_day()?;
         let mark = self.config_fingerprint();
-        let stores = |node: &u64| {
-            self.self_checks_reported_by(&status, *node).is_some_and(|checks| checks.has(SelfCheck::CanStore))
-        };
-        let unfit = status.members.iter().map(|one| one.id).filter(|node| !stores(node));
+        let reports = |node, check| self.self_checks_reported_by(&status, node).is_some_and(|checks| checks.has(check));
+        let unfit = status.members.iter().map(|one| one.id).filter(|node| !reports(*node, SelfCheck::CanStore));
         let topology = open.as_ref().map(|_| {
             links::topology(consensus, &status, &links::known_links(consensus, &status)).with_storage_faults(unfit)
         });
@@ -121,17 +119,12 @@ impl Gateway {
         let all: Vec<_> = devices(view)?.into_iter().filter(|_| open.is_some()).map(judge).collect::<Result<_, _>>()?;
         let serving_units = self.units_reporting_flag(&status, SelfCheck::ServesVisitors);
         let has_off_site_node = self.reaches_off_site_node(&status);
-        let is_certified = open
-            .as_ref()
-            .and_then(|open| open.row.validity)
-            .is_some_and(|(_, end)| consensus.corrected_clock_time() < end);
+        let validity = open.as_ref().and_then(|open| open.row.validity);
+        let is_certified = validity.is_some_and(|(_, end)| consensus.corrected_clock_time() < end);
         let units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed));
         let of = |node: u64, name: &str| {
-            let offers = |offer| self.self_checks_reported_by(&status, node).is_some_and(|offers| offers.has(offer));
-            let browsers = browsers
-                .iter()
-                .filter(|(one, standing)| one.node.get() == node && *standing == BrowserStatus::Allowed)
-                .count();
+            let allowed = browsers.iter().filter(|(_, standing)| *standing == BrowserStatus::Allowed);
+            let browsers = allowed.filter(|(one, _)| one.node.get() == node).count();
             // A replacement server takes over the name and the staff of the lost one, so browsers are matched by node name.
             let namesakes =
                 Vec::from_iter(every_node.iter().filter(|(_, row)| row.description.name == name).map(|(id, _)| *id));
@@ -149,8 +142,8 @@ impl Gateway {
                 (FailoverProblem::Majority, topology.as_ref().is_some_and(|topology| topology.survives_loss_of(node))),
                 (FailoverProblem::ServingUnit, serving_units.iter().any(|other| *other != node)),
                 (FailoverProblem::Certificate, is_certified),
-                (FailoverProblem::OwnWebApp, offers(SelfCheck::ServesOwnStaff)),
-                (FailoverProblem::Probe, offers(SelfCheck::ReachedGateway)),
+                (FailoverProblem::OwnWebApp, reports(node, SelfCheck::ServesOwnStaff)),
+                (FailoverProblem::Probe, reports(node, SelfCheck::ReachedGateway)),
                 (FailoverProblem::Browser, browsers > 0),
                 (FailoverProblem::Device, needed().all(|(_, is_ready)| *is_ready)),
                 (FailoverProblem::Evidence, proved_at.is_some()),
@@ -167,13 +160,11 @@ impl Gateway {
     pub(crate) fn check_failover(&self) -> Result<Vec<Finding>, Error> {
         let result = |unit: FailoverReadiness| {
             let finding = match unit.problem {
-                None => STAFF_GO_ON.finding_with([]),
-                Some(problem @ FailoverProblem::Evidence) => {
-                    STAFF_UNPROVED.finding_with([&problem.finding_case_name()])
-                }
-                Some(problem) => STAFF_LACK.finding_with([&problem.finding_case_name()]),
+                None => STAFF_GO_ON.finding(),
+                Some(problem @ FailoverProblem::Evidence) => STAFF_UNPROVED.with([&problem.case_name()]),
+                Some(problem) => STAFF_LACK.with([&problem.case_name()]),
             };
-            finding.about_subject(unit.node, &unit.name)
+            finding.about(unit.node, &unit.name)
         };
         Ok(self.failover_readiness()?.into_iter().filter(|_| self.open_state().is_some()).map(result).collect())
     }
@@ -186,17 +177,12 @@ impl Gateway {
             let observations = self.observations();
             (observations.probe.fault, observations.bind_errors.clone())
         };
-        match fault {
-            None => {}
-            Some(ProbeFault::Unreachable) => {
-                findings.push(DOOR_UNREACHED.finding_with([&format!("{name}:{}", row.ports.browsers)]))
-            }
-            Some(ProbeFault::ForeignCertificate) => findings.push(DOOR_FOREIGN.finding_with([name])),
-            Some(ProbeFault::NoCaaRecord) => findings.push(DOOR_LACKS_CAA.finding_with([name])),
-        }
-        for (port, why) in unbound {
-            findings.push(DOOR_PORT_TAKEN.finding_with([&port, &why]));
-        }
+        findings.extend(fault.map(|fault| match fault {
+            ProbeFault::Unreachable => DOOR_UNREACHED.with([&format!("{name}:{}", row.ports.browsers)]),
+            ProbeFault::ForeignCertificate => DOOR_FOREIGN.with([name]),
+            ProbeFault::NoCaaRecord => DOOR_LACKS_CAA.with([name]),
+        }));
+        findings.extend(unbound.iter().map(|(port, why)| DOOR_PORT_TAKEN.with([port, why])));
         if status.is_leader() {
             self.check_certificate_and_browsers(&open.row, findings);
         }
@@ -209,28 +195,19 @@ impl Gateway {
         plantao_node_rules::rows::first_unexposed_epoch(&**self.requests().state(), newest).unwrap_or(newest)
     }
 
-    fn check_certificate_and_browsers(
-        &self,
-        row: &plantao_node_rules::ops::gateway::GatewayConfig,
-        findings: &mut Vec<Finding>,
-    ) {
-        let now_ms = self.requests().consensus().corrected_clock_time().millis();
+    fn check_certificate_and_browsers(&self, row: &GatewayConfig, findings: &mut Vec<Finding>) {
+        let now_ms = self.consensus().corrected_clock_time().millis();
         let (left_ms, life_ms) =
             row.validity.map_or((0, 0), |(from, end)| (end.millis() - now_ms, end.millis() - from.millis()));
         if left_ms < 0 {
-            findings.push(DOOR_CERTIFICATE_EXPIRED.finding_with([]));
+            findings.push(DOOR_CERTIFICATE_EXPIRED.finding());
         } else if left_ms <= EXPIRY_WARNING_MS.min(life_ms / 6) {
-            let days = left_ms / DAY_MS;
-            findings.push(DOOR_CERTIFICATE_ENDS.finding_with([&days]));
+            findings.push(DOOR_CERTIFICATE_ENDS.with([&(left_ms / DAY_MS)]));
         }
-        if row.generation != self.first_epoch_after_exposure() {
-            findings.push(DOOR_KEY_EXPOSED.finding_with([]));
-        }
+        findings.extend((row.generation != self.first_epoch_after_exposure()).then(|| DOOR_KEY_EXPOSED.finding()));
         // A read error can be ignored here, because unreadable rows stop the node.
         let browsers = self.list_browsers_in_use().unwrap_or_default();
         let count = browsers.iter().filter(|(_, standing)| *standing == BrowserStatus::Suspended).count();
-        if count > 0 {
-            findings.push(BROWSERS_SUSPENDED.finding_with([&count]));
-        }
+        findings.extend((count > 0).then(|| BROWSERS_SUSPENDED.with([&count])));
     }
 }

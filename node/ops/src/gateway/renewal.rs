@@ -10,7 +10,7 @@ use anyhow::Context as _;
 use plantao_net::transport::GatewayCertificate;
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
-use plantao_node_clinic::pipeline::propose_as_node;
+
 use plantao_node_rules::base::digest;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::gateway::RenewGateway;
@@ -57,15 +57,13 @@ impl Gateway {
         let (secrets, key) = open.secrets.as_ref()?;
         let (valid_from, valid_until) = validity;
         let turn = TURN_MAX.min(Duration::from_millis(valid_until.millis().abs_diff(valid_from.millis()) / 18));
-        let consensus = self.requests().consensus();
+        let consensus = self.consensus();
         let mut advice = None;
         let (mut ask_at, mut since) = (Instant::now(), Instant::now());
         while Arc::ptr_eq(open, &self.open_state()?) {
             if Instant::now() >= ask_at {
-                let asked = async {
-                    AcmeSession::open(secrets.account.as_ref()?).await.ok()?.suggested_renewal_time(key).await
-                }
-                .await;
+                let session = async { AcmeSession::open(secrets.account.as_ref()?).await.ok() };
+                let asked = async { session.await?.suggested_renewal_time(key).await }.await;
                 ask_at =
                     Instant::now() + asked.map_or(PAUSE_MAX, |(_, pause)| pause.clamp(ADVICE_PAUSE_MIN, PAUSE_MAX));
                 advice = asked.map(|(from, _)| from).or(advice);
@@ -107,22 +105,14 @@ impl Gateway {
         let (certificate_pem, key_pem) = session.order_certificate(&row.name, Some(former)).await?;
         let validity = certificate_validity(&GatewayCertificate::from_pem(&row.name, &certificate_pem, &key_pem)?);
         // Without this check, clocks that are ahead would cause a new order every second.
-        anyhow::ensure!(
-            self.requests().consensus().corrected_clock_time() < renewal_time(validity, None),
-            "the clocks are ahead"
-        );
-        let secrets = People::new(self.requests()).encrypt_gateway_secrets(&GatewaySecrets {
-            certificate_pem,
-            key_pem,
-            ..secrets.clone()
-        })?;
+        anyhow::ensure!(self.consensus().corrected_clock_time() < renewal_time(validity, None), "the clocks are ahead");
+        let secrets = GatewaySecrets { certificate_pem, key_pem, ..secrets.clone() };
+        let secrets = People::new(self.requests()).encrypt_gateway_secrets(&secrets)?;
         self.propose_renewal(RenewGateway { seen: revision, validity, secrets, thumbprint: None }).await
     }
 
     async fn propose_renewal(&self, renewal: RenewGateway) -> anyhow::Result<()> {
-        propose_as_node(self.requests(), &self.shared.parts.identity, Command::RenewGateway(renewal))
-            .await?
-            .confirmed_version()?;
+        self.propose_as_node(Command::RenewGateway(renewal)).await?;
         self.requests().catch_up().await?;
         self.refresh_cached_row();
         Ok(())

@@ -50,7 +50,7 @@ impl Deadlines {
     }
 
     /// Returns the deadlines of this node's own provisional work.
-    pub(crate) fn own_outbox_deadlines(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
+    pub(crate) fn of_own_outbox(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
         let report = OutboxRequests::new(&self.requests).outbox_report()?;
         let status = self.requests.consensus().status();
         let since_ms = self.outages.availability().confirmed_at.unwrap_or_default().millis();
@@ -62,21 +62,14 @@ impl Deadlines {
         let is_full = report.state == OutboxState::Full && report.cut_off_since.is_some() && report.requests > 0;
         let text = if is_full { say!(lang, "deadline-no-room", name) } else { say!(lang, "deadline-room", name) };
         let room = Deadline { warning_lead_ms: DAY_MS, ..Deadline::new(&topic("room"), since_ms, 0, text) };
-        let all = [
-            (work, report.until),
-            (room, report.full_at.or(is_full.then(|| self.requests.consensus().cluster_time()))),
-        ];
+        let full_at = report.full_at.or(is_full.then(|| self.requests.consensus().cluster_time()));
+        let all = [(work, report.until), (room, full_at)];
         Ok(all.into_iter().filter_map(|(one, at)| Some(Deadline { at_ms: at?.millis(), ..one })).collect())
     }
 
     /// Returns the deadlines of a unit that has been silent since `since`. Without internet, the unit cannot announce them
     /// itself.
-    pub(crate) fn silent_unit_deadlines(
-        &self,
-        lang: Lang,
-        node: NodeId,
-        since: ClusterTime,
-    ) -> Result<Vec<Deadline>, Error> {
+    pub(crate) fn of_silent_unit(&self, lang: Lang, node: NodeId, since: ClusterTime) -> Result<Vec<Deadline>, Error> {
         let view = self.requests.view();
         let name = self.locks.name_of(node);
         let set_ms = ReplicatedFactTopic::OutboxTimeLimit(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
@@ -92,23 +85,22 @@ impl Deadlines {
         Ok(all.into_iter().filter_map(deadline).collect())
     }
 
-    pub(crate) fn all_silent_unit_deadlines(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
+    pub(crate) fn of_silent_units(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
         let consensus = self.requests.consensus();
         let condition = self.outages.availability();
         let mut all = Vec::new();
-        for one in consensus.status().members.iter().filter(|one| consensus.reachability().silent_for(one.id).is_some())
-        {
+        for one in consensus.status().members.iter().filter(|one| links::is_silent(consensus, one.id)) {
             let incident = rows::incident(self.requests.view(), &format!("silent-{}", one.id))?;
             let logged = incident.filter(|row| row.ended.is_none()).map(|row| row.since);
             if let Some(since) = logged.or(condition.confirmed_at.filter(|_| !condition.is_confirmed)) {
-                all.extend(self.silent_unit_deadlines(lang, NodeId(one.id), since)?);
+                all.extend(self.of_silent_unit(lang, NodeId(one.id), since)?);
             }
         }
         Ok(all)
     }
 
     /// Returns the deadlines of certificates and secrets. Only each holder's longest-lasting certificate counts.
-    pub(crate) fn credential_deadlines(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
+    pub(crate) fn of_credentials(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
         let view = self.requests.view();
         let mut longest = BTreeMap::<String, Deadline>::new();
         let ending = |id, at_ms, text| Deadline { id, at_ms, warning_lead_ms: DAY_MS, text };
@@ -132,17 +124,12 @@ impl Deadlines {
             }
         }
         let mut all = Vec::from_iter(longest.into_values());
+        let idle_ms = i64::from(IDLE_DAYS_MAX) * DAY_MS;
         for row in programs(view)?.iter().filter(|row| row.secret.is_some()) {
-            all.push(Deadline::new(
-                "program",
-                row.used_at.millis(),
-                i64::from(IDLE_DAYS_MAX) * DAY_MS,
-                say!(lang, "deadline-program"),
-            ));
+            all.push(Deadline::new("program", row.used_at.millis(), idle_ms, say!(lang, "deadline-program")));
         }
-        if let Some((from, until)) =
-            gateway::rows::gateway_config(view)?.filter(|row| row.is_open).and_then(|row| row.validity)
-        {
+        let open_gateway = gateway::rows::gateway_config(view)?.filter(|row| row.is_open);
+        if let Some((from, until)) = open_gateway.and_then(|row| row.validity) {
             let gateway =
                 Deadline::new("door", from.millis(), until.millis() - from.millis(), say!(lang, "deadline-door"));
             // The units renew the gateway's certificate with a third of its life left.

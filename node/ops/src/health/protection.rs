@@ -81,14 +81,12 @@ impl Protection {
             backups.iter().filter(|one| one.is_offline()).min_by_key(|one| (!one.is_restorable(), one.age_ms()));
         let mut computers = status::backup_statuses(&self.requests, computer_rows::computers(view)?)?;
         computers.retain(|(_, status)| status.state != BackupState::Removed);
+        let computers = computers.into_iter().map(|(row, status)| computer_facts(&self.requests, row, status, now));
+        let last_period = archive.periods.last().filter(|_| archive.state == ArchiveState::Running);
         Ok(ProtectionFacts {
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
             copies: proof.map(summarize_copy_proof),
-            archived_ms: archive
-                .periods
-                .last()
-                .filter(|_| archive.state == ArchiveState::Running)
-                .map(|last| now.millis() - last.from_ms),
+            archived_ms: last_period.map(|last| now.millis() - last.from_ms),
             backed_up_ms_ago: offline.map(BackupCopy::age_ms),
             trial_restore_ms_ago: offline.and_then(BackupCopy::recent_trial_restore_age_ms),
             has_plugged_disk: backups.iter().any(BackupCopy::is_plugged_in),
@@ -100,10 +98,7 @@ impl Protection {
             certificates: self.certificate_facts(view, now)?,
             sources: import_sources::regular_sources(&self.requests)?,
             left_out: import_sources::incomplete_sources(&self.requests)?,
-            computers: computers
-                .into_iter()
-                .map(|(row, status)| computer_facts(&self.requests, row, status, now))
-                .collect::<Result<_, _>>()?,
+            computers: computers.collect::<Result<_, _>>()?,
         })
     }
 
@@ -146,10 +141,8 @@ impl Protection {
             BTreeMap::from([(own, (self.components.certificate.borrow().not_after * 1_000 - now.millis()) / DAY_MS)]);
         let clock = rows::lease_clock(view)?;
         let mut leased = 0;
-        for row in rows::certificates(view)?
-            .into_iter()
-            .filter(|row| row.revoked_at.is_none() && row.days_left(&clock) != Some(0))
-        {
+        let unrevoked = rows::certificates(view)?.into_iter().filter(|row| row.revoked_at.is_none());
+        for row in unrevoked.filter(|row| row.days_left(&clock) != Some(0)) {
             let days = (row.certificate.not_after.millis() - now.millis()) / DAY_MS;
             leased += usize::from(row.certificate.lease != Lease::None);
             days_left.entry(row.certificate.identity).and_modify(|most| *most = days.max(*most)).or_insert(days);
@@ -160,14 +153,11 @@ impl Protection {
 }
 
 fn summarize_copy_proof(report: &proof::ProofReport) -> CopyFacts {
+    let nodes = report.holders.iter().map(|one| (one.name.clone(), one.answer != proof::HolderResponseKind::Silent));
     CopyFacts {
         holds: report.verdict() != proof::ProofVerdict::DoesNotHold,
         is_simulated: report.verdict() == proof::ProofVerdict::HoldsSimulated,
-        nodes: report
-            .holders
-            .iter()
-            .map(|one| (one.name.clone(), one.answer != proof::HolderResponseKind::Silent))
-            .collect(),
+        nodes: nodes.collect(),
     }
 }
 

@@ -54,10 +54,8 @@ pub(crate) fn may_fetch_root_key(view: &dyn View, node: NodeId, root: KeyId) -> 
     let WantedRootKeys { current, next } = WantedRootKeys::read(view)?;
     let held = rows::newest_root_key_of(view, node)?;
     let has_next = next.is_some() && held == next;
-    Ok([current, next].contains(&Some(root))
-        && held != Some(root)
-        && !has_next
-        && layout::members_with_root_key(view)?.contains(&node))
+    let is_needed = [current, next].contains(&Some(root)) && held != Some(root) && !has_next;
+    Ok(is_needed && layout::members_with_root_key(view)?.contains(&node))
 }
 
 /// Whether this unit lacks the current root key because the keys were rotated while it was offline.
@@ -207,20 +205,13 @@ impl KeyRotationDriver {
                 Command::RewrapKeys(RewrapKeys(rewrapped.collect::<Result<_, _>>()?))
             }
             RotationStep::SignErasureList => {
-                let until = crate::erasure::erasure_list_complete_until(
-                    self.view(),
-                    self.requests.consensus().applied_progress().time,
-                )?;
+                let applied_at = self.requests.consensus().applied_progress().time;
+                let until = crate::erasure::erasure_list_complete_until(self.view(), applied_at)?;
                 let list = Privacy::new(&self.requests).sign_erasure_list(until)?;
-                let listed = list.keys.len() as u64;
+                let list_length = list.keys.len() as u64;
                 let cluster_key = Tag(list.cluster_key.to_bytes());
                 let signature = list.signature.as_slice().try_into()?;
-                Command::SignErasureList(SignErasureList(ListSignature {
-                    list_length: listed,
-                    until,
-                    cluster_key,
-                    signature,
-                }))
+                Command::SignErasureList(SignErasureList(ListSignature { list_length, until, cluster_key, signature }))
             }
         })
     }

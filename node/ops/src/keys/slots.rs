@@ -41,21 +41,11 @@ impl RootKeySlots {
         if held.is_none() && next.exists() {
             tracing::warn!("the slot root-next does not open");
         }
-        let next_root = Mutex::new(held.as_ref().map(RootKey::id));
+        let next_root_key_id = Mutex::new(held.as_ref().map(RootKey::id));
         held.into_iter().for_each(|root| keyring.add_root_key(root));
         let root = KeySlotFile::new(directory, "root");
-        Self {
-            cluster,
-            node,
-            root,
-            next,
-            secret,
-            passphrase_cost,
-            entropy,
-            keyring,
-            writing: Mutex::default(),
-            next_root_key_id: next_root,
-        }
+        let writing = Mutex::default();
+        Self { cluster, node, root, next, secret, passphrase_cost, entropy, keyring, writing, next_root_key_id }
     }
 
     /// Whether the unit has received its first root key.

@@ -2,6 +2,7 @@
 //! because the node needs the votes of a majority, and it cannot get them if it lacks an acknowledged entry.
 
 use super::{Error, ForcedElectionAuthor};
+use crate::signals::links;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::{Consensus, RaftStatus, TransferError};
 use plantao_node_rules::{Actor, Rejection};
@@ -23,8 +24,8 @@ pub struct ElectionOutcome {
 
 /// Fails unless this node can reach a majority of the voters.
 fn require_majority(consensus: &Consensus, status: &RaftStatus) -> Result<(), Error> {
-    let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
-    let links = consensus.reachability().links(&voters, std::time::Instant::now());
+    let voters = links::voters(status);
+    let links = links::known_links(consensus, status);
     let reached = links.iter().filter(|link| link.from == status.node && link.reachable && voters.contains(&link.to));
     let reached = reached.count() + 1;
     if reached > voters.len() / 2 { Ok(()) } else { Err(Error::NoMajority { reached, voters: voters.len() }) }

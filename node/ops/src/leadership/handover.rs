@@ -76,13 +76,9 @@ pub async fn hand_over(
     if to == status.node {
         return Ok(HandoverOutcome { from: to, to, gap: Duration::ZERO, term: status.term });
     }
-    let command = Command::BeginHandover(BeginHandover {
-        to: NodeId(to),
-        term: status.term,
-        cause: wanted.cause,
-        reason: wanted.reason.clone(),
-    });
-    let written = requests.propose_once(actor, command).await?;
+    let handover =
+        BeginHandover { to: NodeId(to), term: status.term, cause: wanted.cause, reason: wanted.reason.clone() };
+    let written = requests.propose_once(actor, Command::BeginHandover(handover)).await?;
     if let Outcome::Rejected(rejection) = written.outcome {
         return Err(Error::Rejected(rejection));
     }

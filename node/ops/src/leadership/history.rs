@@ -78,13 +78,9 @@ pub async fn record_leader_changes(
 /// The entry is a `BeginHandover` of the previous term. The rules copy the operator and the reason into the history only from a
 /// handover whose term is below that of the new leader.
 async fn audit_forced_election(requests: &Requests, actor: Actor, change: &LeaderChangeReport, reason: String) {
-    let command = Command::BeginHandover(BeginHandover {
-        to: change.to,
-        term: change.term.saturating_sub(1),
-        cause: LeaderChangeCause::Failover,
-        reason,
-    });
-    match requests.propose_once(actor, command).await.map(|written| written.outcome) {
+    let term = change.term.saturating_sub(1);
+    let handover = BeginHandover { to: change.to, term, cause: LeaderChangeCause::Failover, reason };
+    match requests.propose_once(actor, Command::BeginHandover(handover)).await.map(|written| written.outcome) {
         Ok(Outcome::Rejected(rejection)) => {
             warn!(term = change.term, %rejection, "a failover has no reason in the trail")
         }
@@ -96,15 +92,13 @@ async fn audit_forced_election(requests: &Requests, actor: Actor, change: &Leade
 /// Proposes the change of leader, with retries. The entry describes the past, so a later leader can accept it too.
 async fn propose_leader_change(requests: &Requests, identity: &Identity, change: LeaderChangeReport) {
     for _ in 0..ATTEMPTS_MAX {
-        match propose_as_node(requests, identity, Command::NoteLeadership(change)).await.map(|written| written.outcome)
-        {
-            Ok(Outcome::Rejected(rejection)) => {
+        if let Ok(written) = propose_as_node(requests, identity, Command::NoteLeadership(change)).await {
+            if let Outcome::Rejected(rejection) = written.outcome {
                 warn!(term = change.term, %rejection, "the change of leader is not in the history");
-                return;
             }
-            Ok(_) => return,
-            Err(_) => sleep(RETRY_AFTER).await,
+            return;
         }
+        sleep(RETRY_AFTER).await;
     }
     warn!(term = change.term, "the change of leader is not in the history: no leader took it");
 }

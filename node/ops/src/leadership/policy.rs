@@ -26,10 +26,8 @@ pub async fn change_policy(
             return Err(Error::LastVoter { node: node.get() });
         }
     }
-    let outcome = requests
-        .propose_once(actor, Command::SetLeadershipPolicy(SetLeadershipPolicy { change, reason }))
-        .await?
-        .outcome;
+    let command = Command::SetLeadershipPolicy(SetLeadershipPolicy { change, reason });
+    let outcome = requests.propose_once(actor, command).await?.outcome;
     // This read's heartbeats carry the commit to the voters, so the change holds even if the leader stops right after responding.
     let _ = requests.catch_up().await;
     match outcome {

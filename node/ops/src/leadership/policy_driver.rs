@@ -44,11 +44,9 @@ impl LeadershipPolicyDriver {
             self.pause = None;
             return false;
         };
-        if self.pause.as_ref().is_none_or(|(seen, _)| seen != pause) {
-            self.pause = Some((pause.clone(), at));
-        }
-        let first = self.pause.as_ref().map_or(at, |(_, first)| *first);
-        is_pause_in_force(pause, now, at.saturating_duration_since(first))
+        self.pause.take_if(|(seen, _)| seen != pause);
+        let (_, first) = self.pause.get_or_insert_with(|| (pause.clone(), at));
+        is_pause_in_force(pause, now, at.saturating_duration_since(*first))
     }
 
     /// Tells Raft of a handover announced in the log, once the leader is silent. Raft's own transfer request may have reached no
@@ -60,13 +58,11 @@ impl LeadershipPolicyDriver {
             self.announced = announced.map(|term| (term, at));
         }
         let consensus = self.requests.consensus();
+        let election_max = consensus.timers().election_max();
         if let Some((term, seen)) = self.announced
             && !consensus.is_leader()
-            && has_handover_begun(
-                at.saturating_duration_since(seen),
-                consensus.time_since_leader_contact(),
-                consensus.timers().election_max(),
-            )
+            && let seen_for = at.saturating_duration_since(seen)
+            && has_handover_begun(seen_for, consensus.time_since_leader_contact(), election_max)
         {
             consensus.record_leadership_given_up(term);
         }
@@ -110,27 +106,19 @@ impl HandoverDriver for LeadershipPolicyDriver {
         let voters = consensus.status().members.iter().filter(|member| member.voter).count();
         // A sole voter ignores the pause, because no other node could take leadership or give it back.
         consensus.set_elections_enabled(!paused || voters <= 1 || consensus.is_leadership_vacant());
+        let due = policy.schedule.as_ref().filter(|schedule| schedule.is_due(now));
         HandoverPlan {
-            scheduled: policy
-                .schedule
-                .as_ref()
-                .filter(|schedule| schedule.is_due(now))
-                .map(|schedule| DueSwitchover { to: schedule.to.map(|node| node.get()) }),
+            scheduled: due.map(|schedule| DueSwitchover { to: schedule.to.map(|node| node.get()) }),
             automatic_transfers_paused: paused || policy.is_in_maintenance(now),
         }
     }
 
     async fn hand_over(&mut self, to: u64, cause: LeaderChangeCause, deadline: Instant) -> Result<(), TransferError> {
         let reason = match (cause, rows::leadership_policy(&**self.requests.state())) {
-            (LeaderChangeCause::Scheduled, Ok(policy)) => policy.schedule.map(|schedule| schedule.reason),
-            _ => None,
+            (LeaderChangeCause::Scheduled, Ok(policy)) => policy.schedule.map(|it| it.reason).unwrap_or_default(),
+            _ => String::new(),
         };
-        let wanted = Handover {
-            to: Some(NodeId(to)),
-            expect_leader: Some(self.requests.node()),
-            cause,
-            reason: reason.unwrap_or_default(),
-        };
+        let wanted = Handover { to: Some(NodeId(to)), expect_leader: Some(self.requests.node()), cause, reason };
         match hand_over(&self.requests, node_actor(&self.identity), &wanted, deadline).await {
             Ok(_) => Ok(()),
             Err(Error::Transfer(error)) => Err(error),

@@ -28,51 +28,38 @@ kinds! {
 impl ServerLocks {
     pub(crate) fn check_all_locks(&self, status: &RaftStatus, findings: &mut Vec<Finding>) -> Result<(), ViewFault> {
         let own = self.shared.own_lock.borrow().clone();
-        if own.lacks_unlock_server {
-            findings.push(NO_KEEPER.finding_with([]));
-        }
-        if own.unlock_code_checked_ms.is_some_and(|at| self.now_ms() - at > UNLOCK_CODE_CHECK_MS) {
-            findings.push(CARD_UNCHECKED.finding_with([]));
-        }
-        if let Some(fault) = own.fault {
-            findings.push(LOCK_FAULT.finding_with([&fault]));
-        }
-        self.check_other_locks(status, findings)
-    }
+        let is_unchecked = own.unlock_code_checked_ms.is_some_and(|at| self.now_ms() - at > UNLOCK_CODE_CHECK_MS);
+        findings.extend(own.lacks_unlock_server.then(|| NO_KEEPER.finding()));
+        findings.extend(is_unchecked.then(|| CARD_UNCHECKED.finding()));
+        findings.extend(own.fault.map(|fault| LOCK_FAULT.with([&fault])));
 
-    fn check_other_locks(&self, status: &RaftStatus, findings: &mut Vec<Finding>) -> Result<(), ViewFault> {
-        let mut stored_operators = Vec::new();
+        let mut stored = Vec::new();
         for member in &status.members {
             let unit = NodeId(member.id);
             let name = &member.member.name;
             let Some(row) = server_lock(self.view(), unit)? else { continue };
             let orders = self.unlock_orders_of(unit)?;
-            let refusal = self
-                .shared
-                .state_file
-                .with_state(|book| book.ledgers.get(&unit)?.refusal.as_deref().map(LockReason::from_wire_name));
+            let refusal =
+                self.with_state(|book| book.ledgers.get(&unit)?.refusal.as_deref().map(LockReason::from_wire_name));
             let is_refused = refusal.is_some_and(|why| {
                 why == LockReason::SilentTooLong || (why == LockReason::OtherRouter && orders.has_router_changed())
             });
             if is_refused || (orders.order.blocks && (status.is_leader() || status.leader.is_none())) {
-                findings.push(OPENING_REFUSED.finding_with([name]).about_subject(member.id, name));
+                findings.push(OPENING_REFUSED.with([name]).about(member.id, name));
             }
-            stored_operators.extend(row.lock.operators);
+            stored.extend(row.lock.operators);
         }
-        if status.is_leader()
-            && !stored_operators.is_empty()
-            && !self.has_operator_outside_key_store(&stored_operators)?
-        {
-            findings.push(OPERATORS_LOCKED_IN.finding_with([]));
+        if status.is_leader() && !stored.is_empty() && !self.has_operator_outside_key_store(&stored)? {
+            findings.push(OPERATORS_LOCKED_IN.finding());
         }
         Ok(())
     }
 
-    fn has_operator_outside_key_store(&self, stored_operators: &[String]) -> Result<bool, ViewFault> {
+    fn has_operator_outside_key_store(&self, stored: &[String]) -> Result<bool, ViewFault> {
         let valid = rows::certificates(self.view())?.into_iter().filter(|row| row.revoked_at.is_none());
         Ok(valid.map(|row| row.certificate).any(|one| {
             let is_operator = one.identity.parse().is_ok_and(|who: Identity| who.role() == Some(ClientRole::Operator));
-            is_operator && one.not_after.millis() > self.now_ms() && !stored_operators.contains(&one.identity)
+            is_operator && one.not_after.millis() > self.now_ms() && !stored.contains(&one.identity)
         }))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::ServerLocks;
 use super::UnlockServerAddress;
-use super::ledger::{DepositedUnlockSecret, UnlockOrders, UnlockSecretRequest};
+use super::ledger::{UnlockDeposit, UnlockOrders, UnlockSecretRequest};
 use super::orders::Ledgers;
 use anyhow::Context as _;
 use plantao_messages::lock::LockReason;
@@ -23,7 +23,7 @@ impl ServerLocks {
     pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
     pub(super) fn peer_channel(&self, node: NodeId) -> anyhow::Result<Channel> {
-        let member = self.requests().consensus().member(node.get()).context("that node is not a member")?;
+        let member = self.consensus().member(node.get()).context("that node is not a member")?;
         Ok(self.shared.parts.channels.channel(node.get(), &member.peer_address, Lane::Forward)?)
     }
 
@@ -55,7 +55,7 @@ impl ServerLocks {
         Ok((answer.removed_node_id == local_identity.node, answer.incarnation))
     }
 
-    pub(super) async fn send_deposit(&self, to: NodeId, deposit: &DepositedUnlockSecret) -> anyhow::Result<()> {
+    pub(super) async fn send_deposit(&self, to: NodeId, deposit: &UnlockDeposit) -> anyhow::Result<()> {
         let request = v1::DepositRequest {
             header: Some(self.shared.parts.local_identity.header(to.get())),
             report: minicbor::to_vec(deposit)?.into(),

@@ -5,7 +5,7 @@
 //! it is reachable ─► the row names it ─► the key store has its slot ─► it has the secret ─► a test unlock request reaches it
 //! ```
 
-use super::ledger::DepositedUnlockSecret;
+use super::ledger::UnlockDeposit;
 use super::{ServerLocks, UnlockClient, UnlockServerAddress, UnlockServerSecret};
 use futures_util::future::join_all;
 use plantao_messages::lock::LockReason;
@@ -79,7 +79,7 @@ struct DepositTracker {
 
 struct ConfirmedDeposit {
     server: UnlockServerAddress,
-    deposit: DepositedUnlockSecret,
+    deposit: UnlockDeposit,
     deposited_at: Instant,
     probed_at: Instant,
 }
@@ -104,34 +104,26 @@ impl ServerLocks {
         let mut state = self.query_key_store(&folder, None).await?;
         let tls = &self.shared.parts.tls;
         let cluster = tls.identity().cluster().to_string();
-        let client = UnlockClient {
-            tls: run_possibly_blocking(|| {
-                locked_server_tls(&state.seed, &cluster, &self.shared.parts.roots, tls.time_floor().clone())
-            })?,
-        };
+        let load_tls = || locked_server_tls(&state.seed, &cluster, &self.shared.parts.roots, tls.time_floor().clone());
+        let client = UnlockClient { tls: run_possibly_blocking(load_tls)? };
         let key = *client.tls.credentials().leaf().key.as_bytes();
         // With `open_within` at 0, remove the slots at once, because an offline unlock server would not learn of the setting.
         let is_code_only = self.shared.parts.settings.open_within_ms() == Some(0);
         if is_code_only && !state.unlock_servers.is_empty() {
             state = self.query_key_store(&folder, Some("[]".to_owned())).await?;
         }
-        let held = Vec::from_iter(state.unlock_servers.iter().map(|(unlock_server, _)| unlock_server.clone()));
+        let held = Vec::from_iter(state.unlock_servers.iter().map(|(server, _)| server.clone()));
         self.deposit_with_all(&client, &state, tracker).await;
         if self.are_rows_current() {
             let chosen = if is_code_only { Vec::new() } else { self.choose_unlock_servers(&held, tracker).await? };
-            let unlock_servers = chosen.iter().map(|unlock_server| NodeId(unlock_server.node)).collect();
+            let unlock_servers = chosen.iter().map(|server| NodeId(server.node)).collect();
             let operators = state.operators.clone();
-            self.propose_own_lock_report(Some(LockReport {
-                key: Tag(key),
-                may_hold_old_keys: state.may_hold_old_keys,
-                unlock_servers,
-                operators,
-            }))
-            .await?;
+            let report =
+                LockReport { key: Tag(key), may_hold_old_keys: state.may_hold_old_keys, unlock_servers, operators };
+            self.propose_own_lock_report(Some(report)).await?;
             let portable = if state.has_portable_router { "yes" } else { "" };
-            ReplicatedFactTopic::PortableRouter(self.requests().node())
-                .post(portable.to_owned(), self.requests(), &self.identity())
-                .await?;
+            let topic = ReplicatedFactTopic::PortableRouter(self.requests().node());
+            topic.post(portable.to_owned(), self.requests(), &self.identity()).await?;
             if chosen != held {
                 state = self.query_key_store(&folder, Some(serde_json::to_string(&chosen)?)).await?;
                 self.deposit_with_all(&client, &state, tracker).await;
@@ -140,18 +132,13 @@ impl ServerLocks {
         Ok(())
     }
 
-    async fn query_key_store(
-        &self,
-        folder: &KeyFolder,
-        unlock_servers: Option<String>,
-    ) -> std::io::Result<KeyStoreState> {
+    async fn query_key_store(&self, folder: &KeyFolder, servers: Option<String>) -> std::io::Result<KeyStoreState> {
         let folder = folder.clone();
-        let state =
-            blocking(move || folder.call::<KeyStoreState>(&UnlockRequest::UnlockServers(unlock_servers))).await?;
+        let state = blocking(move || folder.call::<KeyStoreState>(&UnlockRequest::UnlockServers(servers))).await?;
         self.shared.own_lock.send_modify(|own| match &state {
             Ok(state) => {
-                (own.fault, own.unlock_code_checked_ms) =
-                    (state.fault.clone().map(Text::Literal), Some(state.unlock_code_checked_ms))
+                own.fault = state.fault.clone().map(Text::Literal);
+                own.unlock_code_checked_ms = Some(state.unlock_code_checked_ms);
             }
             Err(error) => own.fault = Some(Text::from_display(error)),
         });
@@ -160,9 +147,8 @@ impl ServerLocks {
 
     async fn propose_own_lock_report(&self, own: Option<LockReport>) -> anyhow::Result<()> {
         if server_lock(self.view(), self.requests().node())?.map(|row| row.lock) != own {
-            propose_as_node(self.requests(), &self.shared.parts.tls.identity(), Command::NoteLock(NoteLock(own)))
-                .await?
-                .confirmed_version()?;
+            let command = Command::NoteLock(NoteLock(own));
+            propose_as_node(self.requests(), &self.identity(), command).await?.confirmed_version()?;
         }
         Ok(())
     }
@@ -175,15 +161,11 @@ impl ServerLocks {
         tracker: &mut DepositTracker,
     ) -> anyhow::Result<Vec<UnlockServerAddress>> {
         let site = |node| rows::node(self.view(), NodeId(node)).ok().flatten().map(|row| row.description.site);
-        let status = self.requests().consensus().status();
+        let status = self.consensus().status();
         let (mut chosen, mut others) = (Vec::new(), Vec::new());
         for one in status.members.into_iter().filter(|one| site(one.id) != site(status.node)) {
-            let list =
-                if held.iter().any(|unlock_server| unlock_server.node == one.id) { &mut chosen } else { &mut others };
-            list.push((
-                one.member.keyed,
-                UnlockServerAddress { node: one.id, name: one.member.name, address: one.member.peer_address },
-            ));
+            let list = if held.iter().any(|server| server.node == one.id) { &mut chosen } else { &mut others };
+            list.push((one.member.keyed, UnlockServerAddress::of_member(one)));
         }
         others.sort_by_key(|(is_unit, _)| *is_unit);
         let is_wanted = |is_unit: bool| {
@@ -191,34 +173,33 @@ impl ServerLocks {
             chosen.len() < UNLOCK_SERVERS_MAX
                 && (chosen.len() < UNLOCK_SERVERS_WANTED || is_first_off_site || tracker.confirmed.is_empty())
         };
-        let id = |unlock_server: &UnlockServerAddress| (unlock_server.node, unlock_server.address.clone());
-        let is_due = |unlock_server: &UnlockServerAddress| {
-            tracker.unreachable.get(&id(unlock_server)).is_none_or(|(at, _)| *at <= Instant::now())
+        let id = |server: &UnlockServerAddress| (server.node, server.address.clone());
+        let is_due = |server: &UnlockServerAddress| {
+            tracker.unreachable.get(&id(server)).is_none_or(|(at, _)| *at <= Instant::now())
         };
-        if let Some((is_unit, unlock_server)) =
-            others.into_iter().find(|(is_unit, unlock_server)| is_wanted(*is_unit) && is_due(unlock_server))
+        if let Some((is_unit, server)) =
+            others.into_iter().find(|(is_unit, server)| is_wanted(*is_unit) && is_due(server))
         {
-            let channel = unlock_server.channel(&self.shared.parts.tls.client())?;
+            let channel = server.channel(&self.shared.parts.tls.client())?;
             let nothing = BTreeMap::new();
-            if let Ok(Ok(_)) =
-                timeout(CALL_TIME_MAX, self.send_unlock_orders(channel, NodeId(unlock_server.node), &nothing)).await
-            {
-                chosen.push((is_unit, unlock_server));
+            let calling = self.send_unlock_orders(channel, NodeId(server.node), &nothing);
+            if let Ok(Ok(_)) = timeout(CALL_TIME_MAX, calling).await {
+                chosen.push((is_unit, server));
             } else {
-                let pause = tracker.unreachable.get(&id(&unlock_server)).map_or(POLL_INTERVAL, |(_, pause)| *pause * 2);
+                let pause = tracker.unreachable.get(&id(&server)).map_or(POLL_INTERVAL, |(_, pause)| *pause * 2);
                 let pause = pause.min(if is_unit { CALL_INTERVAL_MAX } else { DEPOSIT_INTERVAL });
-                tracker.unreachable.insert(id(&unlock_server), (Instant::now() + pause, pause));
+                tracker.unreachable.insert(id(&server), (Instant::now() + pause, pause));
             }
         }
-        chosen.sort_by_key(|(is_unit, unlock_server)| (*is_unit, unlock_server.node));
-        Ok(chosen.into_iter().map(|(_, unlock_server)| unlock_server).collect())
+        chosen.sort_by_key(|(is_unit, server)| (*is_unit, server.node));
+        Ok(chosen.into_iter().map(|(_, server)| server).collect())
     }
 
     async fn deposit_with_all(&self, client: &UnlockClient, state: &KeyStoreState, tracker: &mut DepositTracker) {
         let open_within_ms = self.shared.parts.settings.open_within_ms();
         let mut supplying = Vec::new();
-        for (unlock_server, secret) in &state.unlock_servers {
-            let deposit = DepositedUnlockSecret {
+        for (server, secret) in &state.unlock_servers {
+            let deposit = UnlockDeposit {
                 key: *client.tls.credentials().leaf().key.as_bytes(),
                 secret: Some(*secret),
                 routers: state.routers.clone(),
@@ -226,13 +207,12 @@ impl ServerLocks {
                 unlock_id: state.unlock_id,
                 unlock_code_uses: state.unlock_code_uses,
             };
-            let last = tracker.confirmed.remove(&unlock_server.node);
-            supplying.push(self.deposit_and_probe(client, unlock_server, deposit, last));
+            let last = tracker.confirmed.remove(&server.node);
+            supplying.push(self.deposit_and_probe(client, server, deposit, last));
         }
         tracker.confirmed = join_all(supplying).await.into_iter().flatten().map(|one| (one.server.node, one)).collect();
-        self.shared
-            .own_lock
-            .send_modify(|own| own.lacks_unlock_server = tracker.confirmed.is_empty() && open_within_ms != Some(0));
+        let is_lacking = tracker.confirmed.is_empty() && open_within_ms != Some(0);
+        self.shared.own_lock.send_modify(|own| own.lacks_unlock_server = is_lacking);
     }
 
     /// Deposits the secret with one unlock server and probes it. Returns `None` if that server could not unlock the key store
@@ -240,21 +220,21 @@ impl ServerLocks {
     async fn deposit_and_probe(
         &self,
         client: &UnlockClient,
-        unlock_server: &UnlockServerAddress,
-        deposit: DepositedUnlockSecret,
+        server: &UnlockServerAddress,
+        deposit: UnlockDeposit,
         last: Option<ConfirmedDeposit>,
     ) -> Option<ConfirmedDeposit> {
-        let last = last.filter(|last| last.server == *unlock_server && last.deposit == deposit);
-        let is_heard = self.requests().consensus().reachability().silent_for(unlock_server.node).is_none();
+        let last = last.filter(|last| last.server == *server && last.deposit == deposit);
+        let is_heard = self.consensus().reachability().silent_for(server.node).is_none();
         if is_heard && last.as_ref().is_some_and(|last| last.deposited_at.elapsed() < DEPOSIT_INTERVAL) {
             return last;
         }
-        timeout(CALL_TIME_MAX, self.send_deposit(NodeId(unlock_server.node), &deposit)).await.ok()?.ok()?;
+        timeout(CALL_TIME_MAX, self.send_deposit(NodeId(server.node), &deposit)).await.ok()?.ok()?;
         let probed_at = match last.filter(|last| last.probed_at.elapsed() < CALL_INTERVAL_MAX) {
             Some(last) => last.probed_at,
-            None if client.probe(unlock_server).await == Err(LockReason::NoAnswer) => return None,
+            None if client.probe(server).await == Err(LockReason::NoAnswer) => return None,
             None => Instant::now(),
         };
-        Some(ConfirmedDeposit { server: unlock_server.clone(), deposit, deposited_at: Instant::now(), probed_at })
+        Some(ConfirmedDeposit { server: server.clone(), deposit, deposited_at: Instant::now(), probed_at })
     }
 }

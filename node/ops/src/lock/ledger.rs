@@ -54,7 +54,7 @@ impl UnlockOrders {
 
 /// The secret and facts that an unlocked unit leaves with an unlock server, which never passes them on.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
-pub(super) struct DepositedUnlockSecret {
+pub(super) struct UnlockDeposit {
     /// The fingerprint of the key with which the locked server calls.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub(super) key: [u8; 32],
@@ -182,8 +182,8 @@ impl UnlockLedger {
     /// Records a deposit by the unlocked unit. Returns whether the unlock code was used since the `former` deposit.
     pub(super) fn record_deposit(
         &mut self,
-        former: Option<&DepositedUnlockSecret>,
-        new: &DepositedUnlockSecret,
+        former: Option<&UnlockDeposit>,
+        new: &UnlockDeposit,
         address: &str,
         now_ms: i64,
     ) -> bool {
@@ -203,7 +203,7 @@ impl UnlockLedger {
     /// Decides an unlock request. Also returns whether the decision is a new event, because a waiting server repeats its request.
     pub(super) fn answer_unlock_call(
         &mut self,
-        deposit: &DepositedUnlockSecret,
+        deposit: &UnlockDeposit,
         call: &UnlockSecretRequest,
         now: UnlockDecisionFacts,
     ) -> (Result<UnlockServerSecret, LockReason>, bool) {
@@ -223,11 +223,8 @@ impl UnlockLedger {
         };
         if is_new_event {
             self.refusal = answer.err().map(|closure| closure.wire_name().to_owned());
-            self.record_event(
-                if answer.is_ok() { UnlockEventKind::UnlockedByServer } else { UnlockEventKind::Refused },
-                &call.address,
-                now.now_ms,
-            );
+            let kind = if answer.is_ok() { UnlockEventKind::UnlockedByServer } else { UnlockEventKind::Refused };
+            self.record_event(kind, &call.address, now.now_ms);
             if answer.is_ok() {
                 (self.answered, self.orders.spent) = (Some((call.attempt, self.silence_ms)), self.orders.allowed);
             }
@@ -237,7 +234,7 @@ impl UnlockLedger {
 
     fn decide_unlock(
         &mut self,
-        deposit: &DepositedUnlockSecret,
+        deposit: &UnlockDeposit,
         call: &UnlockSecretRequest,
         now: UnlockDecisionFacts,
         is_repeated: bool,

@@ -1,7 +1,7 @@
 //! The file in which a node stores its ledgers and the units' secrets, encrypted under its storage key. It is in no log, snapshot
 //! or archive. If it is lost, the unlocked units deposit their secrets again.
 
-use super::ledger::{DepositedUnlockSecret, UnlockLedger};
+use super::ledger::{UnlockDeposit, UnlockLedger};
 use minicbor::{Decode, Encode};
 use plantao_node_base::work::blocking;
 use plantao_node_rules::NodeId;
@@ -24,7 +24,7 @@ pub(super) struct LockState {
     pub(super) ledgers: BTreeMap<NodeId, UnlockLedger>,
     /// A removed unit's deposit stays, without its secret, so that a thief's unlock request is still recorded.
     #[n(1)]
-    pub(super) deposits: BTreeMap<NodeId, DepositedUnlockSecret>,
+    pub(super) deposits: BTreeMap<NodeId, UnlockDeposit>,
     #[n(2)]
     pub(super) unsent: Vec<Notice>,
 }

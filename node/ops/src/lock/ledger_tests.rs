@@ -9,7 +9,7 @@ const ALLOW: bool = false;
 
 struct UnlockServer {
     ledger: UnlockLedger,
-    deposit: DepositedUnlockSecret,
+    deposit: UnlockDeposit,
     now: UnlockDecisionFacts,
     attempt: u64,
 }
@@ -17,7 +17,7 @@ struct UnlockServer {
 impl UnlockServer {
     fn new() -> Self {
         let routers = vec!["home".to_owned()];
-        let deposit = DepositedUnlockSecret {
+        let deposit = UnlockDeposit {
             key: [1; 32],
             secret: Some([2; 32]),
             routers,
@@ -49,7 +49,7 @@ impl UnlockServer {
 
     fn deposit_after_unlock_code(&mut self) {
         let former = self.deposit.clone();
-        self.deposit = DepositedUnlockSecret {
+        self.deposit = UnlockDeposit {
             unlock_id: former.unlock_id + 1,
             unlock_code_uses: former.unlock_code_uses + 1,
             ..former.clone()

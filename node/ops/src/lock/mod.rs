@@ -33,7 +33,7 @@ use plantao_net::identity::Identity;
 use plantao_net::system::key_store::KeyFolder;
 use plantao_net::time::unix_ms;
 use plantao_node_clinic::pipeline::Requests;
-use plantao_node_raft::consensus::LocalIdentity;
+use plantao_node_raft::consensus::{Consensus, LocalIdentity};
 use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_raft::transport::{PeerChannels, TlsReloader, system_time};
 use plantao_node_rules::ops::lock;
@@ -87,23 +87,17 @@ pub struct LocksShared {
 impl ServerLocks {
     /// Loads from `file` the secrets and ledgers that this node holds for other units. Blocks the thread.
     pub fn open(parts: LockParts, file: PathBuf, seal: Arc<StorageCipher>) -> Self {
-        let state_file = ledger_file::LockStateFile::load(file, seal);
-        state_file.with_state(|state_file| {
-            state_file
-                .deposits
-                .values()
-                .for_each(|one| parts.tls.server().admissions().admit_locked_server_key(one.key))
-        });
-        Self {
-            shared: Arc::new(LocksShared {
-                parts,
-                state_file,
-                last_request_at: Mutex::default(),
-                own_lock: watch::Sender::default(),
-                has_left: false.into(),
-                posted_key_generation: u64::MAX.into(),
-            }),
-        }
+        let shared = LocksShared {
+            parts,
+            state_file: ledger_file::LockStateFile::load(file, seal),
+            last_request_at: Mutex::default(),
+            own_lock: watch::Sender::default(),
+            has_left: false.into(),
+            posted_key_generation: u64::MAX.into(),
+        };
+        let locks = Self { shared: Arc::new(shared) };
+        locks.with_state(|state| state.deposits.values().for_each(|one| locks.admit_key(one.key)));
+        locks
     }
 
     pub(crate) fn requests(&self) -> &Requests {
@@ -112,16 +106,12 @@ impl ServerLocks {
 
     /// Returns this unlock server's e-mails that have not reached all recipients yet.
     pub(crate) fn unsent_notices(&self) -> Vec<Notice> {
-        self.shared.state_file.with_state(|state_file| state_file.unsent.clone())
+        self.with_state(|state| state.unsent.clone())
     }
 
     pub(crate) async fn mark_notice_sent(&self, id: &str) {
         // A write error can be ignored here, because other tasks report a failing disk.
-        let _ = self
-            .shared
-            .state_file
-            .update_and_save(|state_file| state_file.unsent.retain(|notice| notice.id != id))
-            .await;
+        let _ = self.shared.state_file.update_and_save(|state| state.unsent.retain(|notice| notice.id != id)).await;
     }
 
     /// Whether the server of `node` may still hold old keys. Returns `None` if that server has no lock.
@@ -136,6 +126,19 @@ impl ServerLocks {
     /// Returns the name of `node`, even if it was removed.
     pub(crate) fn name_of(&self, node: NodeId) -> String {
         rows::node(self.view(), node).ok().flatten().map_or_else(|| node.to_string(), |row| row.description.name)
+    }
+
+    fn with_state<T>(&self, access: impl FnOnce(&mut ledger_file::LockState) -> T) -> T {
+        self.shared.state_file.with_state(access)
+    }
+
+    /// Lets a locked or removed server that has this key connect.
+    fn admit_key(&self, key: [u8; 32]) {
+        self.shared.parts.tls.server().admissions().admit_locked_server_key(key);
+    }
+
+    fn consensus(&self) -> &Consensus {
+        self.requests().consensus()
     }
 
     fn view(&self) -> &dyn View {

@@ -15,6 +15,7 @@ use tokio::time::timeout;
 /// Timeout of each step that may meet a silent node, a hanging disk or a lost majority. A person waits for two such steps.
 const STEP_TIME_MAX: Duration = Duration::from_millis(2_500);
 
+type OrdersByUnit = BTreeMap<NodeId, UnlockOrders>;
 /// Ledgers, keyed by the node id of the locked unit.
 pub(super) type Ledgers = BTreeMap<NodeId, UnlockLedger>;
 /// Each responding node's ledgers, keyed by its node id.
@@ -35,49 +36,39 @@ pub(crate) struct LockSummary {
     pub(crate) events: Vec<UnlockEvent>,
 }
 
+type Result<T, E = ViewFault> = std::result::Result<T, E>;
+
 impl ServerLocks {
     pub(crate) async fn summarize_locks(
         &self,
         units: &[NodeId],
         stolen_ms: Option<i64>,
-    ) -> Result<BTreeMap<NodeId, LockSummary>, ViewFault> {
+    ) -> Result<BTreeMap<NodeId, LockSummary>> {
         // Ask all members, because a thief who has unlocked a unit can remove its unlock servers from the row.
-        let members = self.requests().consensus().status().members;
+        let members = self.consensus().status().members;
         let nodes = members.iter().map(|member| NodeId(member.id)).filter(|_| !units.is_empty()).collect();
         let answers = self.exchange_orders(units, nodes).await?;
         units.iter().map(|unit| Ok((*unit, self.summarize_unit(*unit, &answers, stolen_ms)?))).collect()
     }
 
-    fn summarize_unit(
-        &self,
-        unit: NodeId,
-        answers: &LedgersByNode,
-        stolen_ms: Option<i64>,
-    ) -> Result<LockSummary, ViewFault> {
-        let notes = |unlock_server: &NodeId| {
-            answers.get(unlock_server)?.get(&unit).filter(|ledger| ledger.last_deposit_ms.is_some())
-        };
-        let unlock_servers = self.unlock_servers_of(unit)?;
+    fn summarize_unit(&self, unit: NodeId, answers: &LedgersByNode, stolen_ms: Option<i64>) -> Result<LockSummary> {
+        let notes = |server: &NodeId| answers.get(server)?.get(&unit).filter(|ledger| ledger.last_deposit_ms.is_some());
+        let servers = self.unlock_servers_of(unit)?;
         let ledgers = Vec::from_iter(answers.keys().filter(|node| **node != unit).filter_map(notes));
         let mut events = Vec::from_iter(ledgers.iter().flat_map(|ledger| ledger.events.iter().cloned()));
         events.sort_by_key(|event| Reverse(event.at_ms));
         let last_unlocked_ms = ledgers.iter().filter_map(|ledger| ledger.last_deposit_ms).max().unwrap_or(0);
-        let verdict = match unlock_servers.iter().filter_map(notes).count() {
+        let verdict = match servers.iter().filter_map(notes).count() {
             _ if may_be_unlocked_by_thief(&events, last_unlocked_ms, stolen_ms) => UnlockedByThiefVerdict::Unlocked,
-            answered if answered < unlock_servers.len() => UnlockedByThiefVerdict::Unknown,
+            answered if answered < servers.len() => UnlockedByThiefVerdict::Unknown,
             _ => UnlockedByThiefVerdict::NotUnlocked,
         };
         Ok(LockSummary {
             orders: self.unlock_orders_of(unit)?,
             is_running: answers.contains_key(&unit),
             has_router: ledgers.iter().any(|ledger| ledger.has_router),
-            unlock_servers: unlock_servers
-                .iter()
-                .map(|unlock_server| (*unlock_server, notes(unlock_server).is_some()))
-                .collect(),
-            is_code_only: unlock_servers
-                .iter()
-                .all(|unlock_server| notes(unlock_server).is_some_and(|ledger| ledger.is_code_only)),
+            unlock_servers: servers.iter().map(|server| (*server, notes(server).is_some())).collect(),
+            is_code_only: servers.iter().all(|server| notes(server).is_some_and(|ledger| ledger.is_code_only)),
             verdict,
             last_unlocked_ms,
             events,
@@ -91,14 +82,12 @@ impl ServerLocks {
         actor: Actor,
         unit: NodeId,
         blocks: bool,
-    ) -> Result<(Option<LockSummary>, bool), ViewFault> {
+    ) -> Result<(Option<LockSummary>, bool)> {
         // Collect the unlock servers' orders first, because the new order must supersede any that only they have.
         let answers = self.exchange_orders(&[unit], self.unlock_servers_of(unit)?.into_iter().collect()).await?;
         // Use the latest known clock. If this node's is behind, an unlock server would treat the one-hour allowance as expired.
-        let clocks = answers
-            .values()
-            .filter_map(|all| all.get(&unit))
-            .filter_map(|one| one.last_deposit_ms?.checked_add(one.silence_ms));
+        let ledgers = answers.values().filter_map(|all| all.get(&unit));
+        let clocks = ledgers.filter_map(|one| one.last_deposit_ms?.checked_add(one.silence_ms));
         let orders = self.unlock_orders_of(unit)?.with_new_order(blocks, clocks.fold(self.now_ms(), i64::max));
         self.merge_orders([(unit, orders)]);
         let units = [unit];
@@ -109,31 +98,25 @@ impl ServerLocks {
 
     /// Retries the orders that are not in the log yet.
     pub(super) async fn retry_unlogged_orders(&self) -> Result<(), Error> {
-        for unit in self.shared.state_file.with_state(|book| Vec::from_iter(book.ledgers.keys().copied())) {
+        for unit in self.with_state(|book| Vec::from_iter(book.ledgers.keys().copied())) {
             let orders = self.unlock_orders_of(unit)?;
             if server_lock(self.view(), unit)?.is_some_and(|row| row.order < orders.order) {
                 self.exchange_orders(&[unit], self.unlock_servers_of(unit)?.into_iter().collect()).await?;
-                self.propose_order(node_actor(&self.shared.parts.tls.identity()), unit, orders).await;
+                self.propose_order(node_actor(&self.identity()), unit, orders).await;
             }
         }
         Ok(())
     }
 
     async fn propose_order(&self, actor: Actor, node: NodeId, UnlockOrders { order, .. }: UnlockOrders) -> bool {
-        let proposing =
-            self.requests().propose_once(actor, Command::OrderLock(OrderLock { node, order, by: actor.role }));
-        timeout(STEP_TIME_MAX, proposing)
-            .await
-            .is_ok_and(|written| written.and_then(|written| written.confirmed_version()).is_ok())
+        let command = Command::OrderLock(OrderLock { node, order, by: actor.role });
+        let written = timeout(STEP_TIME_MAX, self.requests().propose_once(actor, command)).await;
+        written.is_ok_and(|written| written.and_then(|written| written.confirmed_version()).is_ok())
     }
 
     /// Exchanges the orders about `units` with `nodes`. Every node that responds, including this one, has synced the orders to
     /// disk.
-    pub(super) async fn exchange_orders(
-        &self,
-        units: &[NodeId],
-        mut nodes: BTreeSet<NodeId>,
-    ) -> Result<LedgersByNode, ViewFault> {
+    pub(super) async fn exchange_orders(&self, units: &[NodeId], mut nodes: BTreeSet<NodeId>) -> Result<LedgersByNode> {
         let own = self.requests().node();
         nodes.extend(units.first().map(|_| own));
         let orders =
@@ -154,10 +137,7 @@ impl ServerLocks {
         Ok(answers)
     }
 
-    pub(super) async fn store_received_orders(
-        &self,
-        orders: &BTreeMap<NodeId, UnlockOrders>,
-    ) -> anyhow::Result<Ledgers> {
+    pub(super) async fn store_received_orders(&self, orders: &OrdersByUnit) -> anyhow::Result<Ledgers> {
         // An unlock server only wants to know whether this unit runs. Skip the disk, so that a hanging disk cannot hide that.
         if orders.keys().all(|unit| *unit == self.requests().node()) {
             return Ok(Ledgers::new());
@@ -170,27 +150,24 @@ impl ServerLocks {
     }
 
     /// Returns the orders about `unit`, merged from this node's stored state and the replicated rows.
-    pub(crate) fn unlock_orders_of(&self, unit: NodeId) -> Result<UnlockOrders, ViewFault> {
+    pub(crate) fn unlock_orders_of(&self, unit: NodeId) -> Result<UnlockOrders> {
         if let Some(row) = server_lock(self.view(), unit)? {
-            self.shared.state_file.with_state(|book| {
-                book.ledgers.entry(unit).or_default().adopt_logged_order(row.lock.key.to_bytes(), row.order)
-            });
+            let key = row.lock.key.to_bytes();
+            self.with_state(|book| book.ledgers.entry(unit).or_default().adopt_logged_order(key, row.order));
         }
-        Ok(self
-            .shared
-            .state_file
-            .with_state(|book| book.ledgers.get(&unit).map(|ledger| ledger.orders).unwrap_or_default()))
+        Ok(self.with_state(|book| book.ledgers.get(&unit).map(|ledger| ledger.orders).unwrap_or_default()))
     }
 
     fn merge_orders(&self, all: impl IntoIterator<Item = (NodeId, UnlockOrders)>) {
         let now_ms = self.now_ms();
-        self.shared.state_file.with_state(|book| {
-            all.into_iter()
-                .for_each(|(unit, orders)| book.ledgers.entry(unit).or_default().merge_orders(orders, now_ms))
+        self.with_state(|book| {
+            for (unit, orders) in all {
+                book.ledgers.entry(unit).or_default().merge_orders(orders, now_ms);
+            }
         });
     }
 
-    pub(super) fn unlock_servers_of(&self, unit: NodeId) -> Result<Vec<NodeId>, ViewFault> {
+    pub(super) fn unlock_servers_of(&self, unit: NodeId) -> Result<Vec<NodeId>> {
         Ok(server_lock(self.view(), unit)?.map(|row| row.lock.unlock_servers).unwrap_or_default())
     }
 }

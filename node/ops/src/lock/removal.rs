@@ -37,10 +37,8 @@ const CONFIRMATIONS_MAX: usize = 30;
 /// Returns when a removed node confirmed that it had locked itself. Ignores a server that had the same id before a restore.
 pub(crate) fn removed_node_locked_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
     let joined_at = rows::node(view, node)?.map(|row| row.joined_at);
-    Ok(ReplicatedFactTopic::LockConfirmed(node)
-        .read(view)?
-        .map(|(_, at)| at)
-        .filter(|at| is_removed(view, node.get()) && Some(*at) > joined_at))
+    let locked_at = ReplicatedFactTopic::LockConfirmed(node).read(view)?.map(|(_, at)| at);
+    Ok(locked_at.filter(|at| is_removed(view, node.get()) && Some(*at) > joined_at))
 }
 
 /// The state that a node needs to shut down and confirm, once it has learned of its removal.
@@ -137,18 +135,14 @@ impl ServerLocks {
             }
             return Ok(None);
         }
-        let others = self.requests().consensus().status().members.into_iter();
+        let others = self.consensus().status().members.into_iter();
         let others = others.filter(|one| one.id != own.get() && !is_removed(self.view(), one.id));
-        let members = others.map(|one| UnlockServerAddress {
-            node: one.id,
-            name: one.member.name,
-            address: one.member.peer_address,
-        });
+        let members = others.map(UnlockServerAddress::of_member);
         let next_node = rows::cluster(self.view())?.map_or(u64::MAX, |cluster| cluster.next_node.get());
         let farewell = RemovalShutdown { locks: self.clone(), tls, members: members.collect(), next_node };
         if ReplicatedFactTopic::FarewellKey(own).read(self.view())?.is_none() {
             // No member answers a node that was removed before it had posted its key, so its own rows must do.
-            let status = self.requests().consensus().status();
+            let status = self.consensus().status();
             let may_vote = status.member(own.get()).is_some_and(|member| member.voter || status.is_membership_changing);
             let has_left = is_removed(self.view(), own.get()) && !may_vote;
             return Ok(has_left.then_some(RemovalShutdown { members: Vec::new(), ..farewell }));
@@ -164,28 +158,23 @@ impl ServerLocks {
         let mut keys = Vec::new();
         for (node, _) in rows::every_node(self.view())? {
             let posted = ReplicatedFactTopic::FarewellKey(node).read(self.view())?;
-            keys.extend(
-                posted.and_then(|(key, _)| Some((node, HEXLOWER.decode(key.as_bytes()).ok()?.try_into().ok()?))),
-            );
+            let key = posted.and_then(|(key, _)| HEXLOWER.decode(key.as_bytes()).ok()?.try_into().ok());
+            keys.extend(key.map(|key| (node, key)));
         }
         Ok(keys)
     }
 
     /// Returns this key's node if it was removed and has left Raft's membership. Until then it may have to vote on its removal.
     pub(super) async fn answer_removal_query(&self, key: &[u8; 32], has_locked: bool) -> Result<Option<NodeId>, Error> {
-        let status = self.requests().consensus().status();
+        let status = self.consensus().status();
         let has_left = |node: &NodeId| {
             is_removed(self.view(), node.get()) && !status.is_membership_changing && status.member(node.get()).is_none()
         };
-        let node = self
-            .removal_confirmation_keys()?
-            .into_iter()
-            .rfind(|(_, own)| own == key)
-            .map(|(node, _)| node)
-            .filter(has_left);
+        let owner = self.removal_confirmation_keys()?.into_iter().rfind(|(_, own)| own == key);
+        let node = owner.map(|(node, _)| node).filter(has_left);
         if let Some(node) = node.filter(|_| has_locked) {
             ReplicatedFactTopic::LockConfirmed(node)
-                .post(HEXLOWER.encode(key), self.requests(), &self.shared.parts.tls.identity())
+                .post(HEXLOWER.encode(key), self.requests(), &self.identity())
                 .await?;
         }
         Ok(node)

@@ -4,6 +4,7 @@
 use super::UnlockServerSecret;
 use plantao_messages::lock::LockReason;
 use plantao_net::transport::{ChannelError, ChannelOptions, ClientTls, ConnectTarget, ExpectedServer, channel};
+use plantao_node_raft::consensus::MemberStatus;
 use plantao_proto::peer::v1::UnlockRequest;
 use plantao_proto::rpc;
 use std::time::Duration;
@@ -25,6 +26,10 @@ pub struct UnlockServerAddress {
 }
 
 impl UnlockServerAddress {
+    pub(super) fn of_member(one: MemberStatus) -> Self {
+        Self { node: one.id, name: one.member.name, address: one.member.peer_address }
+    }
+
     pub(super) fn channel(&self, tls: &ClientTls) -> Result<Channel, ChannelError> {
         let target = ConnectTarget { address: self.address.clone(), expected: ExpectedServer::Node(self.node) };
         channel(tls, &target, &ChannelOptions::default())
@@ -40,25 +45,21 @@ impl UnlockClient {
     /// Requests the secret from an unlock server. `attempt` must stay the same until the key store is unlocked.
     pub async fn request_secret(
         &self,
-        unlock_server: &UnlockServerAddress,
+        server: &UnlockServerAddress,
         routers: Vec<String>,
         attempt: u64,
     ) -> Result<UnlockServerSecret, LockReason> {
-        let secret = self.call(unlock_server, UnlockRequest { routers, attempt, is_probe: false }).await?;
+        let secret = self.call(server, UnlockRequest { routers, attempt, is_probe: false }).await?;
         secret[..].try_into().map_err(|_| LockReason::NoAnswer)
     }
 
     /// Succeeds if the unlock server is reachable and holds a secret for this key store.
-    pub async fn probe(&self, unlock_server: &UnlockServerAddress) -> Result<(), LockReason> {
-        self.call(unlock_server, UnlockRequest { is_probe: true, ..UnlockRequest::default() }).await.map(drop)
+    pub async fn probe(&self, server: &UnlockServerAddress) -> Result<(), LockReason> {
+        self.call(server, UnlockRequest { is_probe: true, ..UnlockRequest::default() }).await.map(drop)
     }
 
-    async fn call(
-        &self,
-        unlock_server: &UnlockServerAddress,
-        request: UnlockRequest,
-    ) -> Result<bytes::Bytes, LockReason> {
-        let channel = unlock_server.channel(&self.tls).map_err(|_| LockReason::NoAnswer)?;
+    async fn call(&self, server: &UnlockServerAddress, request: UnlockRequest) -> Result<bytes::Bytes, LockReason> {
+        let channel = server.channel(&self.tls).map_err(|_| LockReason::NoAnswer)?;
         let Ok(Ok(answer)) = timeout(ANSWER_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await else {
             return Err(LockReason::NoAnswer);
         };

@@ -1,9 +1,9 @@
 //! An unlock server. It stores the deposits of unlocked units, answers locked ones, and tracks how long each has been silent.
 
-use super::ledger::{DepositedUnlockSecret, ROUTERS_MAX, UNLOCK_WITHIN_MS, UnlockDecisionFacts, UnlockSecretRequest};
+use super::ledger::{ROUTERS_MAX, UNLOCK_WITHIN_MS, UnlockDecisionFacts, UnlockDeposit, UnlockSecretRequest};
 use super::ledger_file::LockState;
 use super::{ServerLocks, UnlockServerSecret};
-use anyhow::ensure;
+use anyhow::{Result, ensure};
 use plantao_messages::lock::{LockReason, mail};
 use plantao_net::time::signed_millis;
 use plantao_node_clinic::state_machine::is_removed;
@@ -35,7 +35,7 @@ impl ServerLocks {
             let ran = std::mem::replace(&mut counted, Instant::now()).elapsed();
             let ran_ms = signed_millis(ran);
             let now_ms = self.now_ms();
-            self.shared.state_file.with_state(|state| {
+            self.with_state(|state| {
                 state.ledgers.values_mut().for_each(|ledger| ledger.advance_offline_time(ran_ms, now_ms))
             });
             if self.destroy_stale_secrets() || saved.is_none_or(|at| at.elapsed() >= SAVE_EVERY) {
@@ -43,7 +43,7 @@ impl ServerLocks {
             }
             // A read error can be ignored here, because unreadable rows stop the node.
             for (_, key) in self.removal_confirmation_keys().unwrap_or_default() {
-                self.shared.parts.tls.server().admissions().admit_locked_server_key(key);
+                self.admit_key(key);
             }
             if let Err(error) = self.retry_unlogged_orders().await {
                 debug!(%error, "the orders about locked servers are logged later");
@@ -54,7 +54,7 @@ impl ServerLocks {
 
     /// Returns for how long after its last contact `unit` is unlocked automatically, by the settings that this node knows.
     pub(crate) fn open_within_ms(&self, unit: NodeId) -> Result<Option<i64>, ViewFault> {
-        let of_unit = self.shared.state_file.with_state(|state| state.deposits.get(&unit)?.open_within_ms);
+        let of_unit = self.with_state(|state| state.deposits.get(&unit)?.open_within_ms);
         let within_ms =
             of_unit.into_iter().chain(self.shared.parts.settings.open_within_ms()).min().unwrap_or(UNLOCK_WITHIN_MS);
         Ok(server_lock(self.view(), unit)?.filter(|row| !row.lock.unlock_servers.is_empty()).map(|_| within_ms))
@@ -62,32 +62,27 @@ impl ServerLocks {
 
     /// Destroys the secrets of units that were removed or no longer use this unlock server. Returns whether there were any.
     fn destroy_stale_secrets(&self) -> bool {
-        let mut unwanted = self.shared.state_file.with_state(|state| state.deposits.clone());
+        let mut unwanted = self.with_state(|state| state.deposits.clone());
         unwanted.retain(|unit, deposit| {
             let is_over =
                 || self.are_rows_current() && self.is_unlock_server_of(*unit, deposit).is_ok_and(|keeps| !keeps);
             deposit.secret.is_some() && (is_removed(self.view(), unit.get()) || is_over())
         });
-        self.shared.state_file.with_state(|state| {
+        self.with_state(|state| {
             let same = state.deposits.iter_mut().filter(|(unit, deposit)| unwanted.get(unit) == Some(deposit));
             same.for_each(|(_, deposit)| deposit.secret = None);
         });
         !unwanted.is_empty()
     }
 
-    fn is_unlock_server_of(&self, unit: NodeId, deposit: &DepositedUnlockSecret) -> anyhow::Result<bool> {
+    fn is_unlock_server_of(&self, unit: NodeId, deposit: &UnlockDeposit) -> Result<bool> {
         let row = server_lock(self.view(), unit)?;
         Ok(row.is_some_and(|row| {
             row.lock.key.to_bytes() == deposit.key && row.lock.unlock_servers.contains(&self.requests().node())
         }))
     }
 
-    pub(super) async fn store_deposit(
-        &self,
-        unit: NodeId,
-        mut deposit: DepositedUnlockSecret,
-        address: &str,
-    ) -> anyhow::Result<()> {
+    pub(super) async fn store_deposit(&self, unit: NodeId, mut deposit: UnlockDeposit, address: &str) -> Result<()> {
         ensure!(self.is_unlock_server_of(unit, &deposit)?, "this node is not registered as an unlock server yet");
         deposit.routers.truncate(ROUTERS_MAX);
         deposit.secret.take_if(|_| self.shared.parts.settings.open_within_ms() == Some(0));
@@ -108,13 +103,13 @@ impl ServerLocks {
             state.deposits.insert(unit, deposit);
         });
         taking.await?;
-        self.shared.parts.tls.server().admissions().admit_locked_server_key(key);
+        self.admit_key(key);
         Ok(())
     }
 
     /// Finds the deposit for `key`. A server that has rejoined has its key under two node ids, and the later id counts.
-    pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, DepositedUnlockSecret)> {
-        self.shared.state_file.with_state(|state| {
+    pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, UnlockDeposit)> {
+        self.with_state(|state| {
             state.deposits.iter().rfind(|(_, one)| one.key == *key).map(|(unit, one)| (*unit, one.clone()))
         })
     }
@@ -130,18 +125,18 @@ impl ServerLocks {
     pub(super) async fn answer_unlock_call(
         &self,
         unit: NodeId,
-        deposit: &DepositedUnlockSecret,
+        deposit: &UnlockDeposit,
         call: &UnlockSecretRequest,
-    ) -> anyhow::Result<Result<UnlockServerSecret, LockReason>> {
+    ) -> Result<Result<UnlockServerSecret, LockReason>> {
         // Ask the others first: this node may have missed an order to block the unit. If the unit itself responds, the caller is
         // a clone.
         let unlock_servers = self.unlock_servers_of(unit)?;
-        let leader = self.requests().consensus().leader().map(NodeId);
+        let leader = self.consensus().leader().map(NodeId);
         let answers =
             self.exchange_orders(&[unit], unlock_servers.iter().copied().chain([unit]).chain(leader).collect()).await?;
         // An unlock server that has missed deposits may know an outdated router, so it leaves the decision to an up-to-date one.
-        let silence = |unlock_server: &NodeId| {
-            answers.get(unlock_server)?.get(&unit).filter(|one| one.last_deposit_ms.is_some()).map(|one| one.silence_ms)
+        let silence = |server: &NodeId| {
+            answers.get(server)?.get(&unit).filter(|one| one.last_deposit_ms.is_some()).map(|one| one.silence_ms)
         };
         let own = silence(&self.requests().node());
         let least = unlock_servers.iter().filter_map(silence).min();
@@ -150,7 +145,7 @@ impl ServerLocks {
         }
         let now = UnlockDecisionFacts {
             now_ms: self.now_ms(),
-            is_member: !is_removed(self.view(), unit.get()) && self.requests().consensus().member(unit.get()).is_some(),
+            is_member: !is_removed(self.view(), unit.get()) && self.consensus().member(unit.get()).is_some(),
             is_running: answers.contains_key(&unit),
             open_within_ms: self.shared.parts.settings.open_within_ms(),
         };
@@ -159,33 +154,21 @@ impl ServerLocks {
         let deciding = self.shared.state_file.update_and_save(|state| {
             let ledger = state.ledgers.entry(unit).or_default();
             let (answer, is_new_event) = ledger.answer_unlock_call(deposit, call, now);
-            let since = ledger
-                .last_deposit_ms
-                .filter(|_| ledger.silence_ms > SILENCE_NOTIFY_AFTER_MS)
-                .map(|heard| self.format_time(heard));
-            match (answer, since) {
-                (Err(closure), _) if is_new_event => {
-                    self.queue_notice(state, unit, mail::unlock_refused_mail(&name, &at, &call.address, closure))
-                }
-                (Ok(_), Some(since)) if is_new_event => {
-                    self.queue_notice(state, unit, mail::unlocked_mail(&name, &at, &call.address, &since))
-                }
-                _ => {}
-            }
+            let since = ledger.last_deposit_ms.filter(|_| ledger.silence_ms > SILENCE_NOTIFY_AFTER_MS);
+            let mail = match (answer, since.map(|heard| self.format_time(heard))) {
+                (Err(closure), _) if is_new_event => mail::unlock_refused_mail(&name, &at, &call.address, closure),
+                (Ok(_), Some(since)) if is_new_event => mail::unlocked_mail(&name, &at, &call.address, &since),
+                _ => return (answer, is_new_event),
+            };
+            self.queue_notice(state, unit, mail);
             (answer, is_new_event)
         });
         let (answer, is_new_event) = deciding.await?;
         if is_new_event {
-            info!(
-                unit = unit.get(),
-                refusal = answer.err().map(LockReason::wire_name),
-                "a locked server asked to be unlocked"
-            );
-            self.exchange_orders(
-                &[unit],
-                unlock_servers.into_iter().filter(|unlock_server| answers.contains_key(unlock_server)).collect(),
-            )
-            .await?;
+            let refusal = answer.err().map(LockReason::wire_name);
+            info!(unit = unit.get(), refusal, "a locked server asked to be unlocked");
+            let responding = unlock_servers.into_iter().filter(|server| answers.contains_key(server));
+            self.exchange_orders(&[unit], responding.collect()).await?;
         }
         Ok(answer)
     }
@@ -200,11 +183,7 @@ impl ServerLocks {
     }
 
     fn format_time(&self, at_ms: i64) -> String {
-        self.shared
-            .parts
-            .zone
-            .local_time(ClusterTime::saturating_from_millis(at_ms))
-            .strftime("%d/%m/%Y às %H:%M")
-            .to_string()
+        let time = self.shared.parts.zone.local_time(ClusterTime::saturating_from_millis(at_ms));
+        time.strftime("%d/%m/%Y às %H:%M").to_string()
     }
 }

@@ -45,9 +45,8 @@ impl Departures {
         loop {
             let started_at = Instant::now();
             let counted = self.count_reliant_files(&silence, &mut verified).await;
-            *self.counts() = counted
-                .inspect_err(|error| warn!(%error, "the files of leaving nodes cannot be counted"))
-                .unwrap_or_default();
+            let counted = counted.inspect_err(|error| warn!(%error, "the files of leaving nodes cannot be counted"));
+            *self.counts() = counted.unwrap_or_default();
             sleep(PAUSE.max(started_at.elapsed())).await;
         }
     }
@@ -84,11 +83,8 @@ impl Departures {
             // A node that has been silent since it began to leave cannot supply files, so the cluster does not wait for it.
             let leaving_for = u64::try_from(consensus.cluster_time().millis() - since.millis()).unwrap_or(0);
             let is_lost = silence(node.get()) >= LOST_AFTER.max(Duration::from_millis(leaving_for));
-            let files = FilesOnLeavingNodes {
-                reliance,
-                urgency: if is_lost { RemovalUrgency::AtOnce } else { RemovalUrgency::AfterCopying },
-            };
-            counted.insert(node, Departure { files, release });
+            let urgency = if is_lost { RemovalUrgency::AtOnce } else { RemovalUrgency::AfterCopying };
+            counted.insert(node, Departure { files: FilesOnLeavingNodes { reliance, urgency }, release });
         }
         Ok(counted)
     }

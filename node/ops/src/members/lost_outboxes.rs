@@ -127,9 +127,8 @@ impl LostOutboxWatcher {
             // An incident stays open for a while after its node is back, so only an ended incident is reliable.
             (_, None) => incident.filter(|one| one.ended.is_some()).map(|one| one.since),
         };
-        Ok(since
-            .filter(|since| *since < end)
-            .map(|since| Interval { start: subtract_duration(since, LINK_DOWN_DETECTION_TIME), end }))
+        let since = since.filter(|since| *since < end);
+        Ok(since.map(|since| Interval { start: subtract_duration(since, LINK_DOWN_DETECTION_TIME), end }))
     }
 }
 

@@ -20,6 +20,7 @@ use super::safety_checks::{
     Departure, DesiredMember, DesiredMembership, FilesOnLeavingNodes, MembershipRefusal, WaitReason,
     check_membership_change, has_responding_majority, is_responding, promotion_wait_reason,
 };
+use crate::signals::links;
 use plantao_node_raft::consensus::types::Member;
 use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
 use plantao_node_rules::layout::{DesiredRole, MemberChange, ReleaseMember};
@@ -123,7 +124,7 @@ impl MembershipPlan {
 
 /// When a learner replaces a silent voter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct SilentVoterReplacement {
+pub(super) struct ReplacementPolicy {
     /// A voter is replaced after this much silence. `None` turns replacement off.
     pub(super) after: Option<Duration>,
     /// How long this node has been the leader. A member that it never heard from has been silent for at least that long.
@@ -132,7 +133,7 @@ pub(super) struct SilentVoterReplacement {
     pub(super) node_in_maintenance: Option<NodeId>,
 }
 
-impl SilentVoterReplacement {
+impl ReplacementPolicy {
     /// Turns replacement off while automation is paused or the cluster is under maintenance, because silence then proves nothing.
     pub(super) fn from_policy(
         policy: &LeadershipPolicy,
@@ -149,7 +150,7 @@ impl SilentVoterReplacement {
 pub(super) fn plan_membership(
     desired: &DesiredMembership,
     status: &RaftStatus,
-    replacement_policy: SilentVoterReplacement,
+    policy: ReplacementPolicy,
 ) -> MembershipPlan {
     let mut plan = MembershipPlan::default();
     plan_handover_from_learner(desired, status, &mut plan);
@@ -163,21 +164,16 @@ pub(super) fn plan_membership(
     plan_vote_changes(desired, status, &mut plan);
     for member in status.members.iter().filter(|member| !member.voter && member.id != status.node) {
         if desired.get(&member.id).is_some_and(|want| want.role == DesiredRole::Removed) {
-            plan.add_pending(
-                member.id,
-                DesiredRole::Removed,
-                WaitReason::Next,
-                Some(MembershipStep::Remove { node: member.id }),
-            );
+            let step = MembershipStep::Remove { node: member.id };
+            plan.add_pending(member.id, DesiredRole::Removed, WaitReason::Next, Some(step));
         }
     }
     plan_departures(desired, status, &mut plan);
     // Changes that wait for files do not hold up moving a vote, because copying may take days.
-    if plan
-        .pending
-        .iter()
-        .all(|pending| matches!(pending.wait, WaitReason::Copying { .. } | WaitReason::OnlyCopy { .. }))
-        && let Some((old, new)) = find_vote_to_move(desired, status, replacement_policy)
+    let waits_for_files =
+        |it: &PendingChange| matches!(it.wait, WaitReason::Copying { .. } | WaitReason::OnlyCopy { .. });
+    if plan.pending.iter().all(waits_for_files)
+        && let Some((old, new)) = find_vote_to_move(desired, status, policy)
     {
         let step = MembershipStep::RecordReplacement { old, new, keep_old: true };
         plan.add_pending(new, DesiredRole::Voter, WaitReason::Next, Some(step));
@@ -213,20 +209,13 @@ fn plan_replacements(desired: &DesiredMembership, status: &RaftStatus, plan: &mu
         let Some(old) = want.replaces.filter(|_| want.role == DesiredRole::Learner) else { continue };
         let stays = |old: &&DesiredMember| matches!(old.role, DesiredRole::Voter | DesiredRole::Learner);
         let Some(of_old) = desired.get(&old).filter(stays).filter(|_| status.member(*new).is_some()) else { continue };
+        let changes = [role_change(*new, of_old.role), role_change(old, of_old.role_after_replacement)];
         let wait = match promotion_wait_reason(status, *new) {
-            WaitReason::Next => wait_reason_for(
-                desired,
-                status,
-                &[role_change(*new, of_old.role), role_change(old, of_old.role_after_replacement)],
-            ),
+            WaitReason::Next => wait_reason_for(desired, status, &changes),
             wait => wait,
         };
-        plan.add_pending(
-            *new,
-            of_old.role,
-            wait,
-            Some(MembershipStep::RecordReplacement { old, new: *new, keep_old: false }),
-        );
+        let step = MembershipStep::RecordReplacement { old, new: *new, keep_old: false };
+        plan.add_pending(*new, of_old.role, wait, Some(step));
     }
 }
 
@@ -235,12 +224,8 @@ fn plan_departures(desired: &DesiredMembership, status: &RaftStatus, plan: &mut 
     for (id, want) in desired {
         if want.role == DesiredRole::Leaving && status.member(*id).is_some_and(|member| !member.voter) {
             let step = want.departure.map(|departure| MembershipStep::Release(departure.release));
-            plan.add_pending(
-                *id,
-                DesiredRole::Removed,
-                wait_reason_for(desired, status, &[role_change(*id, DesiredRole::Removed)]),
-                step,
-            );
+            let wait = wait_reason_for(desired, status, &[role_change(*id, DesiredRole::Removed)]);
+            plan.add_pending(*id, DesiredRole::Removed, wait, step);
         }
     }
 }
@@ -268,7 +253,7 @@ fn wait_reason_for(desired: &DesiredMembership, status: &RaftStatus, changes: &[
 fn plan_vote_changes(desired: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
     // A member without a row keeps its role, because this node's rows may be a moment behind.
     let to_vote = |member: &&MemberStatus| desired.get(&member.id).map(|want| want.role == DesiredRole::Voter);
-    let voters: BTreeSet<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
+    let voters = links::voters(status);
     let come = status.members.iter().filter(|member| !member.voter && to_vote(member) == Some(true));
     let come: Vec<u64> = come.map(|member| member.id).collect();
     let go = status.members.iter().filter(|member| member.voter && to_vote(member) == Some(false));
@@ -314,9 +299,9 @@ fn plan_vote_changes(desired: &DesiredMembership, status: &RaftStatus, plan: &mu
 fn find_vote_to_move(
     desired: &DesiredMembership,
     status: &RaftStatus,
-    replacement_policy: SilentVoterReplacement,
+    policy: ReplacementPolicy,
 ) -> Option<(u64, u64)> {
-    let after = replacement_policy.after?;
+    let after = policy.after?;
     let crowding = |changes: &[MemberChange]| {
         let verdict = check_membership_change(desired, status, changes, FilesOnLeavingNodes::default()).ok()?;
         Some(verdict.crowded_site.map_or(0, |(_, votes)| votes))
@@ -325,13 +310,13 @@ fn find_vote_to_move(
     let voters = || status.members.iter().filter(|member| member.voter);
     let mut moves = Vec::new();
     for old in voters() {
-        let is_silent = old.id != status.node && old.silent_for.unwrap_or(replacement_policy.leading_for) >= after;
+        let is_silent = old.id != status.node && old.silent_for.unwrap_or(policy.leading_for) >= after;
         // One off-site vote is enough. More would let the cluster commit without the units.
         let may_be_off_site = !old.member.keyed || voters().all(|voter| voter.member.keyed);
         for (new, want) in desired.iter().filter(|_| is_silent || crowding_now > 0) {
             let is_free = want.role == DesiredRole::Learner && promotion_wait_reason(status, *new) == WaitReason::Next;
             if is_free
-                && replacement_policy.node_in_maintenance.is_none_or(|node| ![old.id, *new].contains(&node.get()))
+                && policy.node_in_maintenance.is_none_or(|node| ![old.id, *new].contains(&node.get()))
                 && (want.member.keyed || may_be_off_site)
                 && let Some(votes) =
                     crowding(&[role_change(*new, DesiredRole::Voter), role_change(old.id, DesiredRole::Learner)])

@@ -11,8 +11,8 @@ use plantao_node_raft::consensus::RaftRole;
 use plantao_proto::admin::v1::Link;
 use std::collections::BTreeMap;
 
-const NEVER: SilentVoterReplacement =
-    SilentVoterReplacement { after: None, leading_for: Duration::from_secs(3600), node_in_maintenance: None };
+const NEVER: ReplacementPolicy =
+    ReplacementPolicy { after: None, leading_for: Duration::from_secs(3600), node_in_maintenance: None };
 const SECOND: Duration = Duration::from_secs(1);
 
 fn member(id: u64) -> Member {
@@ -197,7 +197,7 @@ fn replacement_is_recorded_in_the_log_once_it_has_caught_up() {
 
 #[test]
 fn long_silent_voter_is_replaced_if_a_learner_is_ready() {
-    let after = |seconds| SilentVoterReplacement { after: Some(SECOND * seconds), leading_for: SECOND * 100, ..NEVER };
+    let after = |seconds| ReplacementPolicy { after: Some(SECOND * seconds), leading_for: SECOND * 100, ..NEVER };
     let mut nodes = FIVE;
     nodes[2].silent_seconds = 50;
     let next = |nodes: &[_], replacement_policy| {
@@ -252,8 +252,7 @@ fn leaving_node_is_demoted_at_once_and_removed_after_files_are_copied() {
     wanted.get_mut(&3).unwrap().departure = file_count(3, 6, 0, RemovalUrgency::AfterCopying);
     nodes[1].silent_seconds = 100;
     let moved =
-        plan_membership(&wanted, &leader_status(&nodes), SilentVoterReplacement { after: Some(SECOND * 60), ..NEVER })
-            .next;
+        plan_membership(&wanted, &leader_status(&nodes), ReplacementPolicy { after: Some(SECOND * 60), ..NEVER }).next;
     assert_eq!(
         moved,
         Some(MembershipStep::RecordReplacement { old: 2, new: 5, keep_old: true }),
@@ -282,7 +281,7 @@ fn the_only_voter_promotes_its_successor_before_it_hands_over() {
 
 #[test]
 fn no_site_keeps_a_majority_of_the_votes_if_a_learner_elsewhere_is_ready() {
-    let policy = SilentVoterReplacement { after: Some(SECOND * 60), ..NEVER };
+    let policy = ReplacementPolicy { after: Some(SECOND * 60), ..NEVER };
     let moved = |old, new| Some(MembershipStep::RecordReplacement { old, new, keep_old: true });
     let with_sites = |sites: [&str; 5]| {
         let mut wanted = desired_membership(&[V, V, V, L, L]);
@@ -317,7 +316,7 @@ fn maintenance_freezes_only_the_maintained_nodes_voter_role() {
     nodes[2].silent_seconds = 9;
     let moved = |maintained| {
         let policy =
-            SilentVoterReplacement { after: Some(SECOND * 5), node_in_maintenance: Some(NodeId(maintained)), ..NEVER };
+            ReplacementPolicy { after: Some(SECOND * 5), node_in_maintenance: Some(NodeId(maintained)), ..NEVER };
         find_vote_to_move(&desired_membership(&[V, V, V, L, L]), &leader_status(&nodes), policy)
     };
     assert_eq!([2, 3, 4].map(moved), [Some((3, 4)), None, Some((3, 5))]);
@@ -368,15 +367,14 @@ fn silent_voter_is_not_replaced_during_a_pause_or_maintenance() {
     };
     let paused = LeadershipPolicy { pause: Some(pause.clone()), ..LeadershipPolicy::default() };
     let maintained = LeadershipPolicy { maintenance: Some(pause), ..LeadershipPolicy::default() };
-    let after = |policy: &LeadershipPolicy, now| {
-        SilentVoterReplacement::from_policy(policy, time(now), Some(SECOND), SECOND).after
-    };
+    let after =
+        |policy: &LeadershipPolicy, now| ReplacementPolicy::from_policy(policy, time(now), Some(SECOND), SECOND).after;
     for policy in [&paused, &maintained] {
         assert_eq!((after(policy, 999), after(policy, 1_000)), (None, Some(SECOND)));
     }
     assert_eq!(after(&LeadershipPolicy::default(), 5), Some(SECOND));
     assert_eq!(
-        SilentVoterReplacement::from_policy(&LeadershipPolicy::default(), time(5), None, SECOND).after,
+        ReplacementPolicy::from_policy(&LeadershipPolicy::default(), time(5), None, SECOND).after,
         None,
         "off unless it is set"
     );
@@ -505,7 +503,7 @@ fn every_intermediate_membership_of_fifty_nodes_is_safe() {
         let is_healthy = seed % 2 == 0;
         let mut cluster = SimulatedCluster::new(numbers, is_healthy);
         let replacement_policy =
-            SilentVoterReplacement { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND, ..NEVER };
+            ReplacementPolicy { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND, ..NEVER };
         let mut steps = 0;
         loop {
             if numbers.number_below(4) == 0 {

@@ -3,7 +3,7 @@
 
 use super::departures::Departures;
 use super::lost_outboxes::LostOutboxWatcher;
-use super::plan::{MembershipPlan, MembershipStep, SilentVoterReplacement, plan_membership, read_desired_membership};
+use super::plan::{MembershipPlan, MembershipStep, ReplacementPolicy, plan_membership, read_desired_membership};
 use super::safety_checks::{
     DesiredMembership, FilesOnLeavingNodes, MembershipChangeEffect, MembershipRefusal, RemovalUrgency,
     check_membership_change, check_node_may_go_offline, is_responding, responding_members,
@@ -19,6 +19,7 @@ use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::{Command, NodeId, Outcome, layout, rows};
 use plantao_text::Phrase;
 use std::collections::{BTreeSet, VecDeque};
+use std::error::Error as _;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -105,7 +106,7 @@ impl MembershipReconciler {
     /// The state cannot be read.
     pub fn plan(&self) -> Result<(RaftStatus, MembershipPlan), Error> {
         let status = self.requests.consensus().status();
-        let plan = plan_membership(&self.desired_membership()?, &status, self.silent_voter_replacement()?);
+        let plan = plan_membership(&self.desired_membership()?, &status, self.replacement_policy()?);
         Ok((status, plan))
     }
 
@@ -129,10 +130,9 @@ impl MembershipReconciler {
         self.leader_status()?;
         let MembershipPreview { layout, before, .. } =
             layout::preview_changes(view, &changes, version, allow_fewer_voters)?.map_err(MembershipRefusal::Rules)?;
-        let exit = if urgency == RemovalUrgency::AfterCopying {
-            layout::role_for_departing_member(view)?
-        } else {
-            DesiredRole::Removed
+        let exit = match urgency {
+            RemovalUrgency::AfterCopying => layout::role_for_departing_member(view)?,
+            RemovalUrgency::AtOnce | RemovalUrgency::AcceptingLoss => DesiredRole::Removed,
         };
         let mut removed = BTreeSet::new();
         for change in changes.iter_mut().filter(|change| change.to == DesiredRole::Removed) {
@@ -212,7 +212,7 @@ impl MembershipReconciler {
             match self.take_next_step().await {
                 Ok(()) => last_error = None,
                 Err(error) => {
-                    let text = format_with_cause(&error);
+                    let text = error.source().map_or_else(|| error.to_string(), |source| format!("{error}: {source}"));
                     // Log each error only once, because the step is retried three times a second.
                     if last_error.as_ref() != Some(&text) {
                         match error {
@@ -284,14 +284,14 @@ impl MembershipReconciler {
                     .await?;
                 info!(old, new, keep_old, "a node takes the place of another");
             }
-            // The file count is outdated, so wait for the next one.
-            MembershipStep::Release(release)
-                if release
-                    != ReleaseMember::at_file_count_start(self.requests.view(), release.node)
-                        .map_err(Error::from)? => {}
+
             MembershipStep::Release(release) => {
-                self.propose(Command::ReleaseMember(release)).await?;
-                info!(node = release.node.get(), "no file relies on a node that is leaving, so it is removed");
+                let current = ReleaseMember::at_file_count_start(self.requests.view(), release.node);
+                // If the file count is outdated, wait for the next one.
+                if release == current.map_err(Error::from)? {
+                    self.propose(Command::ReleaseMember(release)).await?;
+                    info!(node = release.node.get(), "no file relies on a node that is leaving, so it is removed");
+                }
             }
         }
         Ok(())
@@ -305,9 +305,8 @@ impl MembershipReconciler {
     }
 
     fn leader_status(&self) -> Result<RaftStatus, Error> {
-        Some(self.requests.consensus().status())
-            .filter(RaftStatus::is_leader)
-            .ok_or(Error::Unavailable { why: Phrase("raft-propose-not-leader") })
+        let status = self.requests.consensus().status();
+        status.is_leader().then_some(status).ok_or(Error::Unavailable { why: Phrase("raft-propose-not-leader") })
     }
 
     fn desired_membership(&self) -> Result<DesiredMembership, Error> {
@@ -320,11 +319,7 @@ impl MembershipReconciler {
     }
 
     /// Updates Raft's membership with the new address of a node that moved. The rows keep the address that it joined with.
-    async fn update_moved_addresses(
-        &self,
-        status: &RaftStatus,
-        deadline: Instant,
-    ) -> Result<(), MembershipChangeError> {
+    async fn update_moved_addresses(&self, status: &RaftStatus, deadline: Instant) -> Result<(), StepError> {
         let consensus = self.requests.consensus();
         let known = status.members.iter().map(|member| (member.id, member.member.peer_address.as_str()));
         for (node, address) in consensus.reachability().moved_members(known, std::time::Instant::now()) {
@@ -334,25 +329,13 @@ impl MembershipReconciler {
         Ok(())
     }
 
-    fn silent_voter_replacement(&self) -> Result<SilentVoterReplacement, Error> {
+    fn replacement_policy(&self) -> Result<ReplacementPolicy, Error> {
         let policy = rows::leadership_policy(&**self.requests.state())?;
-        Ok(SilentVoterReplacement::from_policy(
-            &policy,
-            self.requests.clock().now(),
-            self.replace_silent_after,
-            self.leading_for(),
-        ))
+        let now = self.requests.clock().now();
+        Ok(ReplacementPolicy::from_policy(&policy, now, self.replace_silent_after, self.leading_for()))
     }
 
     fn observations(&self) -> MutexGuard<'_, LeaderObservations> {
         self.observations.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// Formats an error together with its cause.
-fn format_with_cause(error: &StepError) -> String {
-    match std::error::Error::source(error) {
-        Some(source) => format!("{error}: {source}"),
-        None => error.to_string(),
     }
 }

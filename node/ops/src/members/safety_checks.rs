@@ -1,6 +1,7 @@
 //! Decides whether a node may leave, lose its vote or be switched off, whether an operator or the leader asks. The rules know how
 //! many nodes will vote. Only the leader knows which of them respond, and which files rely on a node.
 
+use crate::signals::links;
 use plantao_client::topology::{NodeShutdownObstacle, Topology, majority_site};
 use plantao_node_clinic::images::maintenance::FilesAtRisk;
 use plantao_node_clinic::pipeline::Error;
@@ -142,11 +143,8 @@ pub(super) fn check_membership_change(
 
     let sites = voters.iter().filter_map(|id| Some(wanted.get(id)?.site.as_str()));
     let crowded = majority_site(sites).filter(|_| !planted(Bug::SitesNotAsked));
-    Ok(MembershipChangeEffect {
-        crowded_site: crowded.map(|(site, votes)| (site.to_owned(), votes)),
-        voters,
-        awaited_files,
-    })
+    let crowded_site = crowded.map(|(site, votes)| (site.to_owned(), votes));
+    Ok(MembershipChangeEffect { crowded_site, voters, awaited_files })
 }
 
 /// Refuses if the others cannot carry on while `node` is off. Only nodes that have caught up count. `status` must be the leader's.
@@ -156,7 +154,7 @@ pub(super) fn check_node_may_go_offline(
     units: &BTreeSet<u64>,
     node: u64,
 ) -> Result<(), MembershipRefusal> {
-    let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
+    let name = |id: u64| links::member_name(status, id);
     let is_ready = |id: &u64| promotion_wait_reason(status, *id) == WaitReason::Next;
     let topology =
         topology.with_storage_faults(status.members.iter().map(|member| member.id).filter(|id| !is_ready(id)));

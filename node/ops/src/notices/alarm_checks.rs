@@ -2,7 +2,7 @@
 
 use super::smtp;
 use super::{Notices, POLL_INTERVAL};
-use crate::health::claims::causes;
+use crate::health::claims::{JudgedClaim, causes};
 use crate::signals::links;
 use crate::signals::mail_check::MailAttempt;
 use anyhow::{anyhow, ensure};
@@ -87,13 +87,8 @@ impl Notices {
             let mail = settings();
             if check.is_check_due(&mail, self.now().millis()) && has_internet() {
                 // A mail server limits the connections of one account, so the nodes take turns.
-                let earlier = self
-                    .requests
-                    .consensus()
-                    .status()
-                    .members
-                    .into_iter()
-                    .filter(|one| one.id < self.requests.node().get());
+                let members = self.requests.consensus().status().members;
+                let earlier = members.into_iter().filter(|one| one.id < self.requests.node().get());
                 sleep(earlier.map(|_| NODE_STAGGER).sum()).await;
                 let probed = Box::pin(smtp::probe_mail_server(&mail, self.identity.cluster().as_str())).await;
                 let outcome = probed.err().map_or(MailAttempt::Accepted, |unsent| {
@@ -138,10 +133,8 @@ impl Notices {
         let mut failures = 0;
         loop {
             sleep(POLL_INTERVAL).await;
-            let url = active_mail_settings(self.requests.view())
-                .ok()
-                .and_then(|mail| mail.monitor)
-                .filter(|_| self.requests.consensus().is_leader());
+            let url = active_mail_settings(self.requests.view()).ok().and_then(|mail| mail.monitor);
+            let url = url.filter(|_| self.requests.consensus().is_leader());
             if url != called {
                 (called, due, failures) = (url, Instant::now(), 0);
             }
@@ -159,11 +152,8 @@ impl Notices {
     fn can_send_alarm_mail(&self) -> bool {
         let can_commit = self.outages.availability().is_confirmed
             && self.requests.consensus().low_disk_voters_if_blocking().is_none();
-        can_commit
-            && self
-                .claims
-                .server_claims()
-                .is_ok_and(|all| all.iter().all(|one| !one.state.is_due_to(&[&causes::MAIL_FAILS])))
+        let is_mail_fault = |one: &JudgedClaim| one.state.is_due_to(&[&causes::MAIL_FAILS]);
+        can_commit && self.claims.server_claims().is_ok_and(|all| !all.iter().any(is_mail_fault))
     }
 }
 

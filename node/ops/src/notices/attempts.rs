@@ -146,14 +146,14 @@ impl DeliverySchedule {
     ) {
         let Some(attempt) = self.attempts.get_mut(delivery) else { return };
         let DeliveryAttempt::Running { tries, .. } = *attempt else { return };
-        *attempt = result.map_or_else(
-            |refusal| {
+        *attempt = match result {
+            Ok(()) => DeliveryAttempt::Accepted,
+            Err(refusal) => {
                 // The current server is needed as soon as it is back.
                 let is_urgent = tries < QUICK_ATTEMPTS || (refusal.is_server_wide && !delivery.is_former);
                 DeliveryAttempt::Failed { refusal, tries, retry_at: now + if is_urgent { pause } else { pause * 10 } }
-            },
-            |()| DeliveryAttempt::Accepted,
-        );
+            }
+        };
     }
 
     /// A notice that nobody has received waits for better settings, unless it is bound to former ones.
@@ -178,16 +178,10 @@ impl DeliverySchedule {
         let recipients = &notice.mail_settings(current).to;
         let works = recipients.iter().any(|to| has_it(to));
         let is_closed = |to: &str| match attempt(to) {
-            Some(DeliveryAttempt::Failed {
-                refusal: SmtpRefusal { is_permanent: true, is_server_wide: is_of_server },
-                ..
-            }) => {
-                if *is_of_server {
-                    notice.former_mail.is_some()
-                } else {
-                    works
-                }
+            Some(DeliveryAttempt::Failed { refusal, .. }) if refusal.is_server_wide => {
+                refusal.is_permanent && notice.former_mail.is_some()
             }
+            Some(DeliveryAttempt::Failed { refusal, .. }) => refusal.is_permanent && works,
             _ => false,
         };
         recipients.iter().filter(|to| has_it(to) || is_closed(to)).cloned().collect()

@@ -39,11 +39,8 @@ impl Notices {
             else {
                 continue;
             };
-            let unsent = self
-                .due_deadline_notices(&off_ms)
-                .unwrap_or_default()
-                .into_iter()
-                .filter(|notice| !sent.contains(&notice.id));
+            let notices = self.due_deadline_notices(&off_ms).unwrap_or_default();
+            let unsent = notices.into_iter().filter(|notice| !sent.contains(&notice.id));
             // The sender identifies a notice by its id and its time.
             let first_time =
                 |new: &Notice| due.iter().find(|known| known.id == new.id).map_or(new.at, |known| known.at);
@@ -70,24 +67,22 @@ impl Notices {
         if condition.lasting < self.retry_pause() {
             return Ok(Vec::new());
         }
-        let mut all = deadlines.own_outbox_deadlines(PtBr)?;
+        let mut all = deadlines.of_own_outbox(PtBr)?;
         let leads = condition.is_confirmed && self.requests.consensus().is_leader();
         let report = OutboxRequests::new(&self.requests).outbox_report()?;
         let now = self.now();
         let notice = |id, (subject, body)| Notice { id, at: now, subject, body, ..Notice::default() };
-        let mut due =
-            Vec::from_iter(all.first().filter(|work| report.is_extended && work.at_ms > now.millis()).map(|work| {
-                let name = self.locks.name_of(self.requests.node());
-                notice(
-                    format!("{}.extended", work.id),
-                    say::provisional_mode_extended_mail(&name, &deadlines.format_time(PtBr, work.at_ms)),
-                )
-            }));
+        let mut due = Vec::new();
+        if let Some(work) = all.first().filter(|work| report.is_extended && work.at_ms > now.millis()) {
+            let name = self.locks.name_of(self.requests.node());
+            let mail = say::provisional_mode_extended_mail(&name, &deadlines.format_time(PtBr, work.at_ms));
+            due.push(notice(format!("{}.extended", work.id), mail));
+        }
         if leads || (!condition.is_confirmed && report.unit.is_none()) {
-            all.extend(deadlines.all_silent_unit_deadlines(PtBr)?);
+            all.extend(deadlines.of_silent_units(PtBr)?);
         }
         if leads || !condition.is_confirmed {
-            all.extend(deadlines.credential_deadlines(PtBr)?);
+            all.extend(deadlines.of_credentials(PtBr)?);
         }
         // The rows of a node that has returned and does not lead may lack a renewal.
         for one in all.iter().filter(|one| is_worth_announcing(one, now.millis(), leads.then_some(off_ms))) {
@@ -102,30 +97,26 @@ impl Notices {
     pub(super) fn incident_deadlines_text(&self, topic: &str, since: ClusterTime) -> Result<String, Error> {
         let deadlines = &self.todo.deadlines;
         let is_unit = |node| rows::effective_served_unit(self.requests.view(), node);
+        let cut_off_since = || OutboxRequests::new(&self.requests).outbox_report().map(|report| report.cut_off_since);
         let all = match (topic.split('-').next(), super::nodes_of_topic(topic).next().map(NodeId)) {
             // A node that the cluster confirms has another fault, and does not work provisionally.
             (Some("silent"), Some(node)) if self.claims.has_majority_confirmed_read(node.get()) => {
                 return Ok(String::new());
             }
-            (Some("silent"), Some(node)) => deadlines.silent_unit_deadlines(PtBr, node, since)?,
-            (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.all_silent_unit_deadlines(PtBr)?,
+            (Some("silent"), Some(node)) => deadlines.of_silent_unit(PtBr, node, since)?,
+            (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.of_silent_units(PtBr)?,
             // It may not take provisional work yet.
-            (Some("alone"), Some(node))
-                if OutboxRequests::new(&self.requests).outbox_report()?.cut_off_since.is_none() =>
-            {
-                deadlines.silent_unit_deadlines(PtBr, node, since)?
-            }
-            (Some("alone"), _) => deadlines.own_outbox_deadlines(PtBr)?,
+            (Some("alone"), Some(node)) if cut_off_since()?.is_none() => deadlines.of_silent_unit(PtBr, node, since)?,
+            (Some("alone"), _) => deadlines.of_own_outbox(PtBr)?,
             _ => return Ok(String::new()),
         };
         let line = |one: &Deadline| {
             let (title, rest) = say::split_deadline_text(PtBr, &one.text, &deadlines.format_time(PtBr, one.at_ms));
             format!("\nPrazo: {title}.\n{rest}\n")
         };
+        let majority = MajorityStatus::new(&self.requests);
         let has_term = all.iter().any(|one| one.id.starts_with("unheard"))
-            || MajorityStatus::new(&self.requests)
-                .time_limit_for(MajorityStatus::new(&self.requests).accept_for_ms())
-                .is_some();
+            || majority.time_limit_for(majority.accept_for_ms()).is_some();
         // The notice and its row share 16 KiB.
         Ok(all.iter().take(10).map(line).chain((!has_term).then(|| format!("\n{}", say::NO_DEADLINE))).collect())
     }

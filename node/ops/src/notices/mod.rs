@@ -79,9 +79,8 @@ impl Notices {
             let mut delivery = OutboxStallDetector::default();
             loop {
                 sleep(POLL_INTERVAL).await;
-                if let Err(error) =
-                    self.run_once(&mut downtimes, &mut minority, &mut delivery).await.and(self.post_unit_facts().await)
-                {
+                let queued = self.run_once(&mut downtimes, &mut minority, &mut delivery).await;
+                if let Err(error) = queued.and(self.post_unit_facts().await) {
                     debug!(%error, "notices are queued later");
                 }
             }
@@ -132,24 +131,21 @@ impl Notices {
             let now = Instant::now();
             let quiet = if scan.muted.contains(topic) { TopicHealth::Muted } else { TopicHealth::Healthy };
             // After a lost majority the others get their time to come back: that silence was another incident.
-            downtime.record(
-                problem.map_or(quiet, |problem| TopicHealth::Trouble(problem.lasting.min(condition.lasting))),
-                now,
-            );
+            let health = problem.map_or(quiet, |problem| TopicHealth::Trouble(problem.lasting.min(condition.lasting)));
+            downtime.record(health, now);
             if let Some(ended) = last.as_ref().and_then(|last| last.ended) {
                 downtime
                     .forget_resolved_downtime(Duration::from_millis(self.now().millis().abs_diff(ended.millis())), now);
             }
-            let ago = problem.map_or_else(
-                || downtime.all_clear_due(self.after, now),
-                |problem| downtime.alarm_due(problem.threshold, now),
-            );
+            let ago = match problem {
+                Some(problem) => downtime.alarm_due(problem.threshold, now),
+                None => downtime.all_clear_due(self.after, now),
+            };
             let Some(since) = ago.filter(|_| is_ours(topic)).map(|ago| subtract_duration(self.now(), ago)) else {
                 continue;
             };
-            if let Some((incident, mut notice)) =
-                self.next_incident(topic, last.as_ref(), problem.map(|problem| &problem.trouble), since)
-            {
+            let trouble = problem.map(|problem| &problem.trouble);
+            if let Some((incident, mut notice)) = self.next_incident(topic, last.as_ref(), trouble, since) {
                 if problem.is_some() && !incident.is_relapse && downtime.is_intermittent(self.after) {
                     notice.body += say::INTERMITTENT_NOTE;
                 }
@@ -178,9 +174,8 @@ impl Notices {
         let Some(address) = self.web_apps.own_address(node.get()).filter(|address| address != former) else {
             return Ok(());
         };
-        ReplicatedFactTopic::WebAppAddress(node)
-            .post(format!("{address} {former}").trim().to_owned(), requests, &self.identity)
-            .await
+        let addresses = format!("{address} {former}").trim().to_owned();
+        ReplicatedFactTopic::WebAppAddress(node).post(addresses, requests, &self.identity).await
     }
 
     /// The next row of a topic and its message, for trouble or calm that has lasted long enough. `None` if the row says so already.
@@ -205,12 +200,8 @@ impl Notices {
         let (subject, body) = match trouble {
             Some(trouble) => {
                 let deadlines = self.incident_deadlines_text(topic, since).unwrap_or_default();
-                (
-                    trouble.title.clone(),
-                    trouble.first_mail_body(&moment)
-                        + &deadlines
-                        + if incident.is_relapse { say::RELAPSE_NOTE } else { "" },
-                )
+                let relapse = if incident.is_relapse { say::RELAPSE_NOTE } else { "" };
+                (trouble.title.clone(), trouble.first_mail_body(&moment) + &deadlines + relapse)
             }
             None if self.is_about_removed_node(topic) => say::node_removed_mail(&incident.title),
             None => match self.still_silent_nodes(&incident) {
@@ -233,9 +224,8 @@ impl Notices {
     fn still_silent_nodes(&self, incident: &NoticeIncident) -> Vec<String> {
         let consensus = self.requests.consensus();
         let status = self.requests.consensus().status();
-        let silent = links::known_links(consensus, &status)
-            .into_iter()
-            .filter(|link| links::leads_to_down_node(consensus, link));
+        let links = links::known_links(consensus, &status);
+        let silent = links.into_iter().filter(|link| links::leads_to_down_node(consensus, link));
         let is_named = |name: &String| {
             incident.topic.starts_with("alone-") && incident.title.split([' ', ',']).any(|word| word == name)
         };
@@ -255,14 +245,7 @@ impl Notices {
             }
             None => None,
         };
-        let row = NoticeIncident {
-            topic: MONTHLY_REPORT_TOPIC.to_owned(),
-            title: String::new(),
-            since: month,
-            ended: Some(month),
-            is_relapse: false,
-        };
-        self.queue_incident_notice(last, row, notice).await
+        self.queue_incident_notice(last, schedule_row(MONTHLY_REPORT_TOPIC, month), notice).await
     }
 
     /// Whether the next monthly report is due. The check allows for leaders in other time zones, whose month starts hours apart.
@@ -297,6 +280,11 @@ impl Notices {
     fn now(&self) -> ClusterTime {
         self.requests.consensus().cluster_time()
     }
+}
+
+/// The row of a topic that is no trouble, and only remembers when its last e-mail was due.
+fn schedule_row(topic: &str, at: ClusterTime) -> NoticeIncident {
+    NoticeIncident { topic: topic.to_owned(), title: String::new(), since: at, ended: Some(at), is_relapse: false }
 }
 
 /// The nodes that a topic is about.

@@ -50,11 +50,8 @@ impl Notices {
     async fn start_due_deliveries(&self, sender: &mut MailSender) -> Result<(), Error> {
         let view = &**self.requests.state();
         let own = self.notices_to_send_here(sender)?;
-        if sender
-            .attempts
-            .due_deliveries(&own.iter().collect::<Vec<_>>(), &active_mail_settings(view)?, Instant::now())
-            .is_empty()
-        {
+        let settings = active_mail_settings(view)?;
+        if sender.attempts.due_deliveries(&Vec::from_iter(&own), &settings, Instant::now()).is_empty() {
             return Ok(());
         }
         // A deposed leader must not send what the new one sends.

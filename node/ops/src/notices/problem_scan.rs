@@ -65,12 +65,12 @@ impl<'a> ProblemScan<'a> {
                 scan.add_finding(finding, &report.all)?;
             }
         }
-        let undelivered = scan.about_this_node(UNDELIVERED_WORK.finding_with([&0, &0]));
+        let undelivered = scan.about_this_node(UNDELIVERED_WORK.with([&0, &0]));
         match delivery.overdue_for(outbox_backlog(requests)?, Instant::now()) {
             Some(overdue) if overdue >= notices.after => {
-                scan.add_ongoing_problem(undelivered.topic(), &undelivered).lasting = overdue
+                scan.add_problem(undelivered.topic(), &undelivered).lasting = overdue
             }
-            Some(_) => scan.mute_topic(undelivered.topic()),
+            Some(_) => scan.mute(undelivered.topic()),
             None => {}
         }
         if let Some(node) = policy.node_in_maintenance(notices.now()) {
@@ -95,16 +95,16 @@ impl<'a> ProblemScan<'a> {
     }
 
     fn about_this_node(&self, finding: Finding) -> Finding {
-        finding.about_subject(self.status.node, &links::member_name(&self.status, self.status.node))
+        finding.about(self.status.node, &links::member_name(&self.status, self.status.node))
     }
 
-    fn add_ongoing_problem(&mut self, topic: String, finding: &Finding) -> &mut OngoingProblem {
+    fn add_problem(&mut self, topic: String, finding: &Finding) -> &mut OngoingProblem {
         let found =
             || OngoingProblem { trouble: finding.notice(), lasting: finding.lasting, threshold: self.notices.after };
         self.troubles.entry(topic).or_insert_with(found)
     }
 
-    fn mute_topic(&mut self, topic: String) {
+    fn mute(&mut self, topic: String) {
         self.muted.insert(topic);
     }
 
@@ -119,12 +119,10 @@ impl<'a> ProblemScan<'a> {
             || (finding.topic().starts_with("silent-") && self.awaits_first_start(finding.node)?);
         match finding.kind.mail {
             MailRule::Separately | MailRule::Reminded | MailRule::NotSent => {}
-            _ if is_muted => self.mute_topic(finding.topic()),
-            MailRule::After(seconds) if finding.lasting < Duration::from_secs(seconds) => {
-                self.mute_topic(finding.topic())
-            }
-            MailRule::Sent | MailRule::After(_) => _ = self.add_ongoing_problem(finding.topic(), finding),
-            MailRule::AtOnce => self.add_ongoing_problem(finding.topic(), finding).threshold = Duration::ZERO,
+            _ if is_muted => self.mute(finding.topic()),
+            MailRule::After(seconds) if finding.lasting < Duration::from_secs(seconds) => self.mute(finding.topic()),
+            MailRule::Sent | MailRule::After(_) => _ = self.add_problem(finding.topic(), finding),
+            MailRule::AtOnce => self.add_problem(finding.topic(), finding).threshold = Duration::ZERO,
         }
         Ok(())
     }
@@ -136,11 +134,10 @@ impl<'a> ProblemScan<'a> {
             let topic = format!("{topics}{:08x}", crc32fast::hash(address.as_bytes()));
             match reach {
                 Reachability::Confirmed(_) | Reachability::Unchecked => {}
-                Reachability::Awaited => self.mute_topic(topic),
-                Reachability::LostAddress(cause) => _ = self.add_ongoing_problem(topic, &self.about_this_node(cause)),
+                Reachability::Awaited => self.mute(topic),
+                Reachability::LostAddress(cause) => _ = self.add_problem(topic, &self.about_this_node(cause)),
                 Reachability::Late(lasting) | Reachability::Silent(lasting) => {
-                    let found =
-                        self.add_ongoing_problem(topic, &self.about_this_node(PAGE_SILENT.finding_with([&address])));
+                    let found = self.add_problem(topic, &self.about_this_node(PAGE_SILENT.with([&address])));
                     (found.lasting, found.threshold) = (lasting, notices.after.max(notices.web_apps.silence_max()));
                 }
             }
@@ -155,11 +152,9 @@ impl<'a> ProblemScan<'a> {
             let Some(cause) = judged.finding().filter(|_| judged.to_wire().status() != "limit") else { continue };
             match (judged.claim, &judged.state) {
                 (Claim::Mail, ClaimState::Fails(_)) if can_report => {
-                    self.add_ongoing_problem(cause.topic(), &cause).threshold = mail_check::OUTAGE_TOLERANCE;
+                    self.add_problem(cause.topic(), &cause).threshold = mail_check::OUTAGE_TOLERANCE;
                 }
-                (Claim::Mail, _) => {
-                    self.mute_topic(MAIL_FAILS.finding_with([]).about_subject(judged.node, &judged.subject).topic())
-                }
+                (Claim::Mail, _) => self.mute(MAIL_FAILS.finding().about(judged.node, &judged.subject).topic()),
                 // A unit is back only when its staff reach it too.
                 (Claim::Saves | Claim::Reached, _) => {
                     self.muted.extend(["silent", "failed"].map(|it| format!("{it}-{}", judged.node)))

@@ -2,7 +2,7 @@
 //!
 //! The leader reads the list once a day. It writes if an item is new, and once a week while any is left.
 
-use super::{MONTHLY_REPORT_TOPIC, Notices};
+use super::{MONTHLY_REPORT_TOPIC, Notices, schedule_row};
 use crate::health::todo::TodoEntry;
 use plantao_messages::{Lang, notices as say};
 use plantao_net::archive::DAY_MS;
@@ -19,13 +19,7 @@ impl Notices {
     pub(super) async fn queue_reminder(&self) -> Result<(), Error> {
         let view = &**self.requests.state();
         let now = self.now();
-        let mut row = NoticeIncident {
-            topic: TOPIC.to_owned(),
-            title: String::new(),
-            since: now,
-            ended: Some(now),
-            is_relapse: false,
-        };
+        let mut row = schedule_row(TOPIC, now);
         // The day of the installation is quiet.
         let Some(last) = rows::incident(view, TOPIC)? else { return self.queue_incident_notice(None, row, None).await };
         // The monthly report has the whole list, and counts as a reminder.
@@ -35,9 +29,8 @@ impl Notices {
         if !is_time && !is_reported {
             return Ok(());
         }
-        let items = Vec::from_iter(
-            self.todo.items(Lang::PtBr).await?.into_iter().filter(TodoEntry::needs_reminder).take(ITEMS_MAX),
-        );
+        let items = self.todo.items(Lang::PtBr).await?;
+        let items = Vec::from_iter(items.into_iter().filter(TodoEntry::needs_reminder).take(ITEMS_MAX));
         row.title = Vec::from_iter(items.iter().map(|item| item.wire.id.as_str())).join(" ");
         let notice = (!is_reported && is_reminder_due(&last, &row.title, now)).then(|| {
             let (subject, body) =

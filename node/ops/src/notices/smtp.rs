@@ -14,6 +14,7 @@ use lettre::transport::smtp::commands;
 use lettre::transport::smtp::extension::ClientId;
 use plantao_messages::notices::{ERASURE_LIST_FILE, contact_footer};
 use plantao_net::transport::is_unknown_issuer;
+use plantao_node_base::config::address::is_loopback;
 use plantao_node_rules::ops::notices::{MailSettings, MailTlsMode, Notice};
 use plantao_text::{Phrase, Text, text};
 use std::time::Duration;
@@ -63,11 +64,8 @@ impl SendError {
 /// Words a fault of the connection, which the mail library reports only in English.
 fn connection_fault(error: &anyhow::Error) -> Option<Text> {
     let fault = error.chain().find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
-    Some(if is_unknown_issuer(fault) {
-        Phrase("service-mail-unknown-authority").into()
-    } else {
-        plantao_text::error_text(fault)
-    })
+    let unknown_issuer = is_unknown_issuer(fault).then(|| Phrase("service-mail-unknown-authority").into());
+    Some(unknown_issuer.unwrap_or_else(|| plantao_text::error_text(fault)))
 }
 
 fn is_permanent(error: &anyhow::Error) -> bool {
@@ -88,14 +86,9 @@ pub(super) async fn send_notice(
     list: Option<String>,
     to: &str,
 ) -> Result<(), SendError> {
-    let letter = || {
-        anyhow::Ok((
-            parse_mailbox(&mail.from)?.email,
-            parse_mailbox(to)?.email,
-            build_message(mail, cluster, notice, list)?,
-        ))
-    };
-    let (from, to, message) = letter().map_err(SendError::message_failure)?;
+    let from = parse_mailbox(&mail.from).map_err(SendError::message_failure)?.email;
+    let to = parse_mailbox(to).map_err(SendError::message_failure)?.email;
+    let message = build_message(mail, cluster, notice, list).map_err(SendError::message_failure)?;
     let greeting = ClientId::Domain(ehlo_name(from.domain(), cluster));
     let envelope = Envelope::new(Some(from), vec![to]).map_err(|error| SendError::message_failure(error.into()))?;
     let mut connection = log_in(mail, &greeting).await?;
@@ -188,10 +181,8 @@ impl<'a> SmtpServer<'a> {
         let parts = mail.server.rsplit_once(':');
         let parts = parts.and_then(|(host, port)| Some((host.trim_matches(['[', ']']), port.parse().ok()?)));
         let (host, port) = parts.context(Phrase("service-address-not-host-port"))?;
-        ensure!(
-            mail.security != MailTlsMode::Plain || plantao_node_base::config::address::is_loopback(&mail.server),
-            Phrase("service-only-mail-server-on-node")
-        );
+        let is_private = mail.security != MailTlsMode::Plain || is_loopback(&mail.server);
+        ensure!(is_private, Phrase("service-only-mail-server-on-node"));
         let mut tls = TlsParameters::builder(host.to_owned());
         if !mail.roots.is_empty() {
             tls = tls.add_root_certificate(Certificate::from_pem(mail.roots.as_bytes())?);

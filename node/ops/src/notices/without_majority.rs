@@ -9,6 +9,7 @@ use super::Notices;
 use super::mail_sender::MailSender;
 use crate::health::claims::causes::CANNOT_RUN;
 use crate::health::claims::recent_outages::RecentOutages;
+use crate::signals::links;
 use plantao_messages::notices::ProblemNotice;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::subtract_duration;
@@ -83,9 +84,8 @@ impl MinorityNotifier {
         if let Some(since) = condition.confirmed_at.filter(|_| self.unlogged.is_none() && condition.lasting >= patience)
             && let Some(trouble) = problem_to_report(notices, condition.lasting)?
         {
-            self.unlogged = notices
-                .next_incident(&topic, logged.as_ref(), Some(&trouble), since)
-                .map(|(incident, notice)| (incident, Some(notice)));
+            let next = notices.next_incident(&topic, logged.as_ref(), Some(&trouble), since);
+            self.unlogged = next.map(|(incident, notice)| (incident, Some(notice)));
         }
         if let Some((_, Some(notice))) = &self.unlogged {
             self.sender.start_due_attempts(notices, &[notice], &active_mail_settings(view)?);
@@ -115,7 +115,7 @@ fn problem_to_report(notices: &Notices, lasting: Duration) -> Result<Option<Prob
     let consensus = notices.requests.consensus();
     let status = notices.requests.consensus().status();
     let (silent, reached): (Vec<_>, Vec<_>) =
-        status.members.iter().partition(|one| consensus.reachability().silent_for(one.id).is_some());
+        status.members.iter().partition(|one| links::is_silent(consensus, one.id));
     let maintained = notices.requests.leadership_policy()?.node_in_maintenance(notices.now()).map(|node| node.get());
     // A unit under maintenance expects to be cut off, for example while its router is replaced.
     if matches!(reached[..], [own] if own.member.keyed && maintained == Some(own.id)) {
@@ -126,9 +126,7 @@ fn problem_to_report(notices: &Notices, lasting: Duration) -> Result<Option<Prob
     let is_blocked = |node| notices.claims.lacks_mail_server(&status, node);
     let rank =
         |one: &&MemberStatus| (is_blocked(one.id), consensus.cannot_store_entries(one.id), one.member.keyed, one.id);
-    let Some(own) = able.min_by_key(rank).filter(|one| one.id == status.node) else {
-        return Ok(None);
-    };
+    let Some(own) = able.min_by_key(rank).filter(|one| one.id == status.node) else { return Ok(None) };
     let names: Vec<String> = silent.iter().map(|one| one.member.name.clone()).collect();
     let bad_disks = status.members.iter().filter(|one| consensus.disk_fault(one.id).is_some());
     let bad_disks = Vec::from_iter(bad_disks.map(|one| one.member.name.clone()));
@@ -136,10 +134,7 @@ fn problem_to_report(notices: &Notices, lasting: Duration) -> Result<Option<Prob
         return Ok(Some(ProblemNotice::writes_stall(&bad_disks, &names)));
     }
     if let Some(relay) = consensus.reachability().lost_relay().filter(|_| status.leader.is_none()) {
-        return Ok(Some(ProblemNotice::lost_relay(
-            &own.member.name,
-            &crate::signals::links::member_name(&status, relay),
-        )));
+        return Ok(Some(ProblemNotice::lost_relay(&own.member.name, &links::member_name(&status, relay))));
     }
     if own.member.keyed && lasting < UNIT_DELAY {
         for off_site in silent.iter().filter(|one| !one.member.keyed && maintained != Some(one.id)) {

@@ -277,7 +277,7 @@ fn erasure_to_wire(requests: &Requests, row: &ErasureRow) -> ApiResult<v1::Erasu
 fn key_location_to_wire(place: &KeyLocation) -> v1::ErasurePlace {
     let (kind, node_id, copy_id) = match place.holder {
         KeyHolder::Node(node) => (v1::PlaceKind::Node, node.get(), Bytes::new()),
-        KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, id_to_wire(copy.as_bytes())),
+        KeyHolder::Copy(copy) if place.is_bucket() => (v1::PlaceKind::Bucket, 0, id_to_wire(copy.as_bytes())),
         KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, id_to_wire(copy.as_bytes())),
     };
     let (state, since_ms) = match place.state {

@@ -97,10 +97,8 @@ impl ProcessControl {
         let expected = self.web_apps.states();
         let mut reports = self.reports();
         let before = reports.remove(&web_app).filter(|before| before.process.run == run);
-        let restart = before
-            .as_ref()
-            .and_then(|before| before.ordered_at)
-            .is_some_and(|order_time| order_time.elapsed() < REPORTS_WITHIN);
+        let ordered_at = before.as_ref().and_then(|before| before.ordered_at);
+        let restart = ordered_at.is_some_and(|order_time| order_time.elapsed() < REPORTS_WITHIN);
         let before = before.map(|before| before.process).unwrap_or_default();
         let process = Process {
             page: web_app.clone(),

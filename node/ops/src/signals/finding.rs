@@ -172,8 +172,17 @@ pub(crate) struct FindingKindWithArity<const N: usize> {
 }
 
 impl<const N: usize> FindingKindWithArity<N> {
-    pub(crate) fn finding_with(&self, values: [&dyn Display; N]) -> Finding {
-        Finding::new(self.kind, &values)
+    pub(crate) fn with(&self, values: [&dyn Display; N]) -> Finding {
+        let kind = self.kind;
+        let values = values.iter().map(Text::from_display).collect();
+        let severity = kind.severity;
+        Finding { kind, values, severity, node: 0, subject: String::new(), lasting: Duration::ZERO, is_hidden: false }
+    }
+}
+
+impl FindingKindWithArity<0> {
+    pub(crate) fn finding(&self) -> Finding {
+        self.with([])
     }
 }
 
@@ -201,13 +210,7 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
-    fn new(kind: &'static FindingKind, values: &[&dyn Display]) -> Self {
-        let values = values.iter().map(Text::from_display).collect();
-        let severity = kind.severity;
-        Self { kind, values, severity, node: 0, subject: String::new(), lasting: Duration::ZERO, is_hidden: false }
-    }
-
-    pub(crate) fn about_subject(self, node: u64, subject: &str) -> Self {
+    pub(crate) fn about(self, node: u64, subject: &str) -> Self {
         Self { node, subject: subject.to_owned(), ..self }
     }
 
@@ -273,15 +276,13 @@ impl Finding {
     }
 
     pub(crate) fn notice(&self) -> ProblemNotice {
-        self.kind.notice.map_or_else(
-            || {
-                let place = (self.kind.scope == Scope::Unspecified).then_some(self.subject.as_str());
-                let [what, remedy] = self.sentences().map(|text| Lang::PtBr.say(text));
-                let can_work = self.kind.can_work.replace("{name}", &self.subject);
-                ProblemNotice::from_finding(place, self.kind.code, [what, can_work, remedy])
-            },
-            |notice| notice(self),
-        )
+        if let Some(notice) = self.kind.notice {
+            return notice(self);
+        }
+        let place = (self.kind.scope == Scope::Unspecified).then_some(self.subject.as_str());
+        let [what, remedy] = self.sentences().map(|text| Lang::PtBr.say(text));
+        let can_work = self.kind.can_work.replace("{name}", &self.subject);
+        ProblemNotice::from_finding(place, self.kind.code, [what, can_work, remedy])
     }
 
     pub(crate) fn to_wire(&self) -> Warning {

@@ -21,14 +21,11 @@ kinds! {
 
 /// Returns the late imports, and then those that left something out.
 pub(crate) fn import_faults(requests: &Requests) -> Result<Vec<Finding>, ViewFault> {
-    let late_sources =
-        late_sources(requests)?.into_iter().map(|name| IMPORT_LATE.finding_with([&name]).about_subject(0, &name));
+    let late = late_sources(requests)?.into_iter().map(|name| IMPORT_LATE.with([&name]).about(0, &name));
     let incomplete = incomplete_sources(requests)?.into_iter().map(|left| {
-        IMPORT_INCOMPLETE
-            .finding_with([&left.source, &left.problems, &left.stopped_tables])
-            .about_subject(0, &left.source)
+        IMPORT_INCOMPLETE.with([&left.source, &left.problems, &left.stopped_tables]).about(0, &left.source)
     });
-    Ok(late_sources.chain(incomplete).collect())
+    Ok(late.chain(incomplete).collect())
 }
 
 fn incomplete_import_notice(finding: &Finding) -> plantao_messages::notices::ProblemNotice {
@@ -43,14 +40,11 @@ fn incomplete_import_notice(finding: &Finding) -> plantao_messages::notices::Pro
 /// The sources that are expected again, by name.
 pub(crate) fn regular_sources(requests: &Requests) -> Result<Vec<ImportSourceFacts>, ViewFault> {
     let now = requests.consensus().cluster_time();
-    let sources = rows::regular_sources(&**requests.state())?.into_iter();
-    Ok(sources
-        .map(|(name, row)| ImportSourceFacts {
-            name,
-            ms_ago: now.millis() - row.last_export_at.millis(),
-            is_late: row.is_late(now),
-        })
-        .collect())
+    let sources = rows::regular_sources(&**requests.state())?.into_iter().map(|(name, row)| {
+        let ms_ago = now.millis() - row.last_export_at.millis();
+        ImportSourceFacts { name, ms_ago, is_late: row.is_late(now) }
+    });
+    Ok(sources.collect())
 }
 
 /// Returns the names of the sources whose next export is overdue.
@@ -62,11 +56,10 @@ pub(crate) fn late_sources(requests: &Requests) -> Result<Vec<String>, ViewFault
 pub(crate) fn incomplete_sources(requests: &Requests) -> Result<Vec<IncompleteImport>, ViewFault> {
     let all = rows::source_states(&**requests.state())?.into_iter().map(|(source, memory)| (source, memory.shortfall));
     let short = all.filter(|(_, shortfall)| *shortfall != ImportOmissionCounts::default());
-    Ok(short
-        .map(|(source, ImportOmissionCounts { problems, stopped_tables })| IncompleteImport {
-            source,
-            problems,
-            stopped_tables,
-        })
-        .collect())
+    let import = |(source, ImportOmissionCounts { problems, stopped_tables })| IncompleteImport {
+        source,
+        problems,
+        stopped_tables,
+    };
+    Ok(short.map(import).collect())
 }

@@ -39,6 +39,11 @@ pub(crate) fn is_reachable(consensus: &Consensus, node: u64) -> bool {
     node == consensus.node() || known_links(consensus, &consensus.status()).iter().any(is_reached)
 }
 
+/// Whether a node has stopped answering this one.
+pub(crate) fn is_silent(consensus: &Consensus, node: u64) -> bool {
+    consensus.reachability().silent_for(node).is_some()
+}
+
 /// A member's name, or its number if it has left.
 pub(crate) fn member_name(status: &RaftStatus, node: u64) -> String {
     status.member(node).map_or_else(|| node.to_string(), |member| member.member.name.clone())
@@ -59,7 +64,7 @@ pub(crate) fn link_to_wire(link: &Link, now_ms: i64) -> admin::Link {
     }
 }
 
-fn voters(status: &RaftStatus) -> BTreeSet<u64> {
+pub(crate) fn voters(status: &RaftStatus) -> BTreeSet<u64> {
     status.members.iter().filter(|member| member.voter).map(|member| member.id).collect()
 }
 

@@ -121,10 +121,8 @@ struct MailCheckState {
 impl MailCheck {
     pub fn load(file: PathBuf) -> Self {
         let record = read_bounded(&file, 256).ok().and_then(|bytes| codec::decode_row(&bytes).ok()).unwrap_or_default();
-        Self {
-            state: Arc::new(Mutex::new(MailCheckState { record, saved: record, ..MailCheckState::default() })),
-            file,
-        }
+        let state = MailCheckState { record, saved: record, ..MailCheckState::default() };
+        Self { state: Arc::new(Mutex::new(state)), file }
     }
 
     pub(crate) fn status(&self, now_ms: i64) -> MailStatus {

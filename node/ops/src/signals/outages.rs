@@ -75,11 +75,8 @@ impl OutageTracker {
         let state = self.state();
         let waited = state.waiting_since.map_or(Duration::ZERO, |since| since.elapsed());
         let working = state.working_since.filter(|_| waited <= self.tolerated_read_wait()).map(|since| since.elapsed());
-        Availability {
-            is_confirmed: working.is_some(),
-            lasting: working.unwrap_or(waited),
-            confirmed_at: state.confirmed_at,
-        }
+        let lasting = working.unwrap_or(waited);
+        Availability { is_confirmed: working.is_some(), lasting, confirmed_at: state.confirmed_at }
     }
 
     pub async fn run(self) {
@@ -102,11 +99,9 @@ impl OutageTracker {
     async fn is_available(&self) -> bool {
         let consensus = self.requests.consensus();
         // Only a read ends an outage.
+        let time_max = || READ_PROBE_TIMEOUT - OUTAGE_MIN + self.tolerated_read_wait();
         let is_confirmed = (self.availability().is_confirmed && consensus.could_serve_linearizable_read())
-            || matches!(
-                timeout(READ_PROBE_TIMEOUT - OUTAGE_MIN + self.tolerated_read_wait(), self.requests.catch_up()).await,
-                Ok(Ok(_))
-            );
+            || matches!(timeout(time_max(), self.requests.catch_up()).await, Ok(Ok(_)));
         // A full disk still serves reads, and the web app names it as the reason.
         let disk_works = consensus.disk_fault(consensus.node()).is_none_or(|fault| fault == DiskFault::Full);
         is_confirmed && !consensus.are_writes_stalled() && disk_works
@@ -124,9 +119,8 @@ impl OutageTracker {
                 if let Some(at) = confirmed_at {
                     let waited_ms = signed_millis(MajorityStatus::new(&self.requests).uptime_since_confirmation());
                     let file = waited_time_path(&self.file);
-                    files
-                        .run_unless_busy(move || write_checked_number(&file, at.millis().saturating_add(waited_ms)))
-                        .await;
+                    let until_ms = at.millis().saturating_add(waited_ms);
+                    files.run_unless_busy(move || write_checked_number(&file, until_ms)).await;
                     (saved, has_waited) = (Instant::now(), true);
                 }
             }
@@ -174,12 +168,8 @@ impl OutageTracker {
         let voters = status.members.iter().filter(|member| member.voter).count();
         let majority =
             u32::try_from(voters / 2 + 1).ok().filter(|_| status.member(node.get()).is_some_and(|own| own.voter));
-        (start < subtract_duration(end, OUTAGE_MIN)).then_some(Outage {
-            node,
-            during: Interval { start, end },
-            majority,
-            was_stopped,
-        })
+        let during = Interval { start, end };
+        (start < subtract_duration(end, OUTAGE_MIN)).then_some(Outage { node, during, majority, was_stopped })
     }
 
     fn state(&self) -> MutexGuard<'_, OutageState> {

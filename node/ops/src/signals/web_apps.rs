@@ -17,7 +17,7 @@ use plantao_node_clinic::metrics::PAGES_SILENT;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use plantao_proto::public::v1::ReportAddressRequest;
 use plantao_proto::public::v1::report_address_request::Finding;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -95,11 +95,8 @@ pub struct WebAppMonitor {
 impl WebAppMonitor {
     pub fn load(file: PathBuf, silence_max: Duration) -> Self {
         let saved = String::from_utf8_lossy(&read_bounded(&file, FILE_BYTES_MAX).unwrap_or_default()).into_owned();
-        Self {
-            known: Arc::new(Mutex::new(KnownWebApps::parse(&saved, silence_max))),
-            saved: Arc::new(Mutex::new(saved)),
-            file,
-        }
+        let known = Arc::new(Mutex::new(KnownWebApps::parse(&saved, silence_max)));
+        Self { known, saved: Arc::new(Mutex::new(saved)), file }
     }
 
     /// Notes a call of the web app at `address`, which showed a certificate for `identity`.
@@ -122,20 +119,13 @@ impl WebAppMonitor {
     /// Returns the addresses of the web apps that run, and would not start again.
     pub(crate) fn unstartable_addresses(&self) -> Vec<String> {
         let known = self.known_apps();
-        let failing = known
-            .web_apps
-            .iter()
-            .filter(|(_, web_app)| web_app.would_not_start && web_app.silence <= known.silence_max);
-        failing.map(|(address, _)| address.clone()).collect()
+        known.addresses_where(|web_app| web_app.would_not_start && web_app.silence <= known.silence_max)
     }
 
     pub(crate) fn reachability(&self) -> Vec<(String, Reachability)> {
         let known = self.known_apps();
-        known
-            .web_apps
-            .iter()
-            .map(|(address, web_app)| (address.clone(), web_app.reachability(known.silence_max)))
-            .collect()
+        let all = known.web_apps.iter();
+        all.map(|(address, web_app)| (address.clone(), web_app.reachability(known.silence_max))).collect()
     }
 
     pub(crate) fn silence_max(&self) -> Duration {
@@ -160,8 +150,8 @@ impl WebAppMonitor {
 
     /// The addresses of the web apps that are down.
     pub(crate) fn silent_addresses(&self) -> Vec<String> {
-        let silent = self.states().into_iter().filter(|(_, state)| matches!(state, WebAppState::Silent(_)));
-        silent.map(|(address, _)| address).collect()
+        let known = self.known_apps();
+        known.addresses_where(|web_app| web_app.silence > known.silence_max)
     }
 
     /// Returns when each web app that is running has called again, and has had time to act on the answer.
@@ -256,10 +246,10 @@ impl WebApp {
         match report.finding() {
             Finding::LeadsHere if age.as_millis() <= Claim::Reached.fresh_ms().into() => Reachability::Confirmed(age),
             Finding::LeadsHere | Finding::Unspecified => Reachability::Unchecked,
-            Finding::Moved => Reachability::LostAddress(PAGE_MOVED.finding_with([address, &local])),
-            Finding::Blocked => Reachability::LostAddress(PAGE_BLOCKED.finding_with([address])),
-            Finding::NoSuchName => Reachability::LostAddress(PAGE_NAME_FAILS.finding_with([address])),
-            Finding::BadCertificate => Reachability::LostAddress(PAGE_CERTIFICATE.finding_with([address])),
+            Finding::Moved => Reachability::LostAddress(PAGE_MOVED.with([address, &local])),
+            Finding::Blocked => Reachability::LostAddress(PAGE_BLOCKED.with([address])),
+            Finding::NoSuchName => Reachability::LostAddress(PAGE_NAME_FAILS.with([address])),
+            Finding::BadCertificate => Reachability::LostAddress(PAGE_CERTIFICATE.with([address])),
         }
     }
 }
@@ -280,10 +270,8 @@ impl KnownWebApps {
     fn record_call(&mut self, address: &str, identity: &str) {
         if is_address(address) && (self.web_apps.len() < WEB_APPS_MAX || self.web_apps.contains_key(address)) {
             self.calls += 1;
-            let web_app = self
-                .web_apps
-                .entry(address.to_owned())
-                .or_insert(WebApp { first_call: self.calls, ..WebApp::default() });
+            let new = WebApp { first_call: self.calls, ..WebApp::default() };
+            let web_app = self.web_apps.entry(address.to_owned()).or_insert(new);
             if web_app.silence >= LATE_AFTER {
                 (web_app.report, web_app.unreported) = (None, Duration::ZERO);
             }
@@ -301,13 +289,13 @@ impl KnownWebApps {
             old.silence >= CALLS_WITHIN
                 && self.web_apps.values().any(|new| new.identity == old.identity && new.first_call > old.last_call)
         };
-        let moved: BTreeSet<String> = self
-            .web_apps
-            .iter()
-            .filter(|(_, web_app)| has_moved(web_app))
-            .map(|(address, _)| address.clone())
-            .collect();
-        self.web_apps.retain(|address, _| !moved.contains(address));
+        for address in self.addresses_where(has_moved) {
+            self.web_apps.remove(&address);
+        }
+    }
+
+    fn addresses_where(&self, is_wanted: impl Fn(&WebApp) -> bool) -> Vec<String> {
+        self.web_apps.iter().filter(|(_, web_app)| is_wanted(web_app)).map(|(address, _)| address.clone()).collect()
     }
 
     fn states(&self) -> Vec<(String, WebAppState)> {
@@ -329,10 +317,7 @@ impl KnownWebApps {
 
     /// Removes the web apps that made no call after the one with this number.
     fn forget_silent(&mut self, call: u64) -> Vec<String> {
-        let (calling, retired): (BTreeMap<_, _>, BTreeMap<_, _>) =
-            std::mem::take(&mut self.web_apps).into_iter().partition(|(_, web_app)| web_app.last_call > call);
-        self.web_apps = calling;
-        retired.into_keys().collect()
+        self.web_apps.extract_if(.., |_, web_app| web_app.last_call <= call).map(|(address, _)| address).collect()
     }
 }
 

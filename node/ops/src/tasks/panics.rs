@@ -5,7 +5,7 @@ use futures_util::future::FutureExt;
 use plantao_node_clinic::metrics;
 use std::any::Any;
 use std::cell::Cell;
-use std::panic::{PanicHookInfo, UnwindSafe};
+use std::panic::UnwindSafe;
 use tracing::error;
 
 /// The parts of a panic that are safe to log.
@@ -14,15 +14,6 @@ pub(super) struct Panic {
     /// The file, line and column of the panic. Empty unless [`log_panics`] has installed its hook.
     pub(super) location: String,
     pub(super) reason: &'static str,
-}
-
-impl Panic {
-    fn from_hook(info: &PanicHookInfo<'_>) -> Self {
-        Self {
-            location: info.location().map(ToString::to_string).unwrap_or_default(),
-            reason: literal_message(info.payload()),
-        }
-    }
 }
 
 /// Returns the panic's message if it is a string literal, or else an empty string.
@@ -38,18 +29,14 @@ tokio::task_local! {
 /// Installs a hook that logs each panic of this process as one line. A supervised task's panic is logged by its supervisor.
 pub(crate) fn log_panics() {
     std::panic::set_hook(Box::new(|info| {
-        let panic = Panic::from_hook(info);
-        if LAST.try_with(|last| last.set(Some(panic.clone()))).is_err() {
+        let location = info.location().map(ToString::to_string).unwrap_or_default();
+        let reason = literal_message(info.payload());
+        if LAST.try_with(|last| last.set(Some(Panic { location: location.clone(), reason }))).is_err() {
             let thread = std::thread::current();
             metrics::count_task_failure("other");
             let thread = thread.name().unwrap_or_default();
-            let Panic { location, reason } = panic;
-            error!(
-                thread,
-                place = location,
-                reason,
-                "a part of this node panicked; the log's next lines say what follows"
-            );
+            let place = location;
+            error!(thread, place, reason, "a part of this node panicked; the log's next lines say what follows");
         }
     }));
 }

@@ -1,6 +1,6 @@
 //! Refreshes the gauges about this node. Their names are in `plantao_node_clinic::metrics`.
 
-use crate::signals::import_sources;
+use crate::signals::{import_sources, links};
 use crate::tasks::Task;
 use metrics::{counter, gauge};
 use plantao_node_clinic::directory::units;
@@ -69,10 +69,9 @@ pub async fn run_node_gauges(requests: Requests, certificate: watch::Receiver<Re
     let mut tick = tokio::time::interval(Duration::from_secs(1));
     loop {
         tick.tick().await;
-        let RaftStatus { role, term, leader, last_index, committed_index, applied_index, members, .. } =
-            requests.consensus().status();
-        let voters: Vec<u64> = members.iter().filter(|member| member.voter).map(|member| member.id).collect();
-        let links = requests.consensus().reachability().links(&voters, Instant::now());
+        let status = requests.consensus().status();
+        let links = links::known_links(requests.consensus(), &status);
+        let RaftStatus { role, term, leader, last_index, committed_index, applied_index, .. } = status;
         gauge!(LINKS_CUT).set(as_gauge(links.iter().filter(|link| link.is_cut).count() as u64));
         gauge!(TIME_AHEAD)
             .set(requests.consensus().cluster_time_ahead().map_or(0.0, |ahead| ahead.amount.as_secs_f64()));

@@ -51,11 +51,9 @@ impl MetricsServer {
     /// # Errors
     /// The address cannot be bound, or a recorder is already installed.
     pub async fn bind(address: SocketAddr) -> Result<Self, MetricsError> {
-        let listener =
-            TcpListener::bind(address).await.map_err(|error| MetricsError { address, source: error.into() })?;
-        let own = PrometheusBuilder::new()
-            .install_recorder()
-            .map_err(|error| MetricsError { address, source: error.into() })?;
+        let failed = |source| MetricsError { address, source };
+        let listener = TcpListener::bind(address).await.map_err(|error| failed(error.into()))?;
+        let own = PrometheusBuilder::new().install_recorder().map_err(|error| failed(error.into()))?;
         plantao_node_clinic::metrics::describe();
         Ok(Self { listener: Arc::new(listener), own, cluster: Arc::default() })
     }

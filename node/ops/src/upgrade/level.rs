@@ -122,27 +122,22 @@ impl Upgrades {
         let address = |(node, row): &(NodeId, NodeRow)| (node.get(), peer_address(&seen, *node, &row.description));
         let addresses = nodes.iter().map(address).collect();
         let mut versions = fetch_versions(addresses, self.local_identity, newest, &self.channels).await;
-        versions.insert(
-            self.local_identity.node,
-            NodeVersion {
-                version: PROGRAM_VERSION.to_owned(),
-                oldest_level: LEVEL_FIRST,
-                newest_level: newest,
-                applied_index: self.requests.consensus().applied_progress().index,
-                suspended: self.requests.consensus().rollback_detector().suspension().is_some(),
-            },
-        );
+        let own = NodeVersion {
+            version: PROGRAM_VERSION.to_owned(),
+            oldest_level: LEVEL_FIRST,
+            newest_level: newest,
+            applied_index: self.requests.consensus().applied_progress().index,
+            suspended: self.requests.consensus().rollback_detector().suspension().is_some(),
+        };
+        versions.insert(self.local_identity.node, own);
         let nodes = nodes.into_iter().map(|(node, row)| NodeProgram {
             node,
             name: row.description.name,
             voter: standings.get(&node) == Some(&DesiredRole::Voter),
             program: versions.remove(&node.get()),
         });
-        Ok(UpgradeStatus {
-            level: raised.as_ref().map_or(upgrade::LEVEL_FIRST, |row| row.level),
-            raised,
-            nodes: nodes.collect(),
-        })
+        let level = raised.as_ref().map_or(upgrade::LEVEL_FIRST, |row| row.level);
+        Ok(UpgradeStatus { level, raised, nodes: nodes.collect() })
     }
 
     /// Raises the level from `seen` to `to`. In a dry run, only checks whether that would succeed.
@@ -202,16 +197,10 @@ impl Upgrades {
                 let waits_for: Vec<_> = status.nodes.iter().filter(|one| !is_ready(one)).map(|one| &one.name).collect();
                 if waits_for.is_empty() && consensus.is_leader() {
                     let is_dry_run = false;
+                    let actor = as_operator(node);
                     // A failure leaves the level as it is, and the next round asks again.
-                    let _ = self
-                        .raise_format_level(
-                            as_operator(node),
-                            status.level,
-                            LEVEL_SERVED,
-                            OWN_REASON.into(),
-                            is_dry_run,
-                        )
-                        .await;
+                    let _ =
+                        self.raise_format_level(actor, status.level, LEVEL_SERVED, OWN_REASON.into(), is_dry_run).await;
                 } else if started_at.elapsed() > SILENT_WAIT_MAX {
                     let waits_for = format!("{waits_for:?}");
                     if logged.replace(waits_for.clone()).as_ref() != Some(&waits_for) {
@@ -235,9 +224,8 @@ fn as_operator(node: Actor) -> Actor {
 pub fn raise_command_for_restore(actor: Actor, node: NodeId, level: u32) -> Option<(Actor, Command)> {
     let to = LEVEL_SERVED;
     let programs = vec![NodeLevelSupport { node, newest: LEVEL_SERVED }];
-    (level < to).then(|| {
-        (as_operator(actor), Command::RaiseLevel(RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() }))
-    })
+    let raise = RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() };
+    (level < to).then(|| (as_operator(actor), Command::RaiseLevel(raise)))
 }
 
 kinds! {
@@ -250,7 +238,7 @@ kinds! {
 pub(crate) fn unsupported_format_finding(consensus: &Consensus) -> Option<Finding> {
     let levels = consensus.levels();
     (!levels.is_level_served() && consensus.applied_progress().index > 0)
-        .then(|| LEVEL_NOT_SERVED.finding_with([&levels.reached_level()]))
+        .then(|| LEVEL_NOT_SERVED.with([&levels.reached_level()]))
 }
 
 /// Returns the finding about an unserved level as a status that refuses a call. The caller may try another node.

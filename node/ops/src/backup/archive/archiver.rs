@@ -1,14 +1,14 @@
 //! The archiving task and its handle. The task runs at an interval, before the log is purged, and on request. A failing
 //! archive never stops the clinic: the task releases its hold on the log, warns and retries.
 
-use super::error::ArchiveWriteError;
+use super::error::WriteError;
 use super::lineage;
 use super::mark::ArchiveMark;
 use super::peers::ArchivePeers;
 use super::retention::RetentionPolicy;
-use super::series::{ArchiveSeries, SeriesWriteOptions};
+use super::series::{ArchiveSeries, SeriesOptions};
 use super::settings::ArchiveSettings;
-use super::writer::{ArchiveWriter, ArchiveWriterSources};
+use super::writer::{ArchiveWriter, WriterSources};
 use plantao_net::archive::{
     ArchiveHead, ArchiveLocation, ArchiveSigner, ArchiveWritePermit, FileName, PublicKey, RestorablePeriod,
     SeriesListing,
@@ -41,9 +41,10 @@ const LOSS_SHOWN_MS: i64 = 86_400_000;
 const DAMAGE_REPORTS_MAX: usize = 1024;
 
 /// Whether the archive follows the log.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub enum ArchiveState {
     /// The archiver waits for the cluster's public keys, or writes its first snapshot.
+    #[default]
     Starting,
     /// The last run succeeded.
     Running,
@@ -56,7 +57,7 @@ pub enum ArchiveState {
 }
 
 /// The status of the archive after the archiver's last run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct ArchiveStatus {
     pub state: ArchiveState,
     /// The newest head of the archive.
@@ -120,8 +121,8 @@ struct ArchiverShared {
     identity: Arc<NodeIdentity>,
     snapshots: Arc<SnapshotStore>,
     peers: ArchivePeers,
-    input: ArchiveWriterSources,
-    target: SeriesWriteOptions,
+    input: WriterSources,
+    target: SeriesOptions,
     policy: RetentionPolicy,
     interval: Duration,
     status: watch::Sender<ArchiveStatus>,
@@ -146,31 +147,21 @@ impl Archiver {
         if settings.enabled {
             snapshots.log_hold().keep_entries_after(0);
         }
-        let status = ArchiveStatus {
-            state,
-            head: None,
-            periods: Vec::new(),
-            bytes: 0,
-            is_over_limit: false,
-            key_changes: 0,
-            started_at: None,
-            mark: ArchiveMark::default(),
+
+        let shared = ArchiverShared {
+            input: WriterSources { log, state: Arc::clone(requests.state()), revoked_file },
+            target: SeriesOptions { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
+            policy: RetentionPolicy { days: settings.days, bytes_max: settings.bytes_max },
+            interval: settings.interval,
+            status: watch::Sender::new(ArchiveStatus { state, ..ArchiveStatus::default() }),
+            pending_input: Mutex::default(),
+            wake: Notify::new(),
+            requests,
+            identity,
+            snapshots,
+            peers,
         };
-        Self {
-            shared: Arc::new(ArchiverShared {
-                input: ArchiveWriterSources { log, state: Arc::clone(requests.state()), revoked_file },
-                target: SeriesWriteOptions { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
-                policy: RetentionPolicy { days: settings.days, bytes_max: settings.bytes_max },
-                interval: settings.interval,
-                status: watch::Sender::new(status),
-                pending_input: Mutex::default(),
-                wake: Notify::new(),
-                requests,
-                identity,
-                snapshots,
-                peers,
-            }),
-        }
+        Self { shared: Arc::new(shared) }
     }
 
     /// Returns the status after the last run. If the archive has every committed entry, its last period extends to the last
@@ -195,10 +186,8 @@ impl Archiver {
     /// Returns the folder of this node's series within the archive's directory.
     pub(super) fn series_folder(&self) -> String {
         let rotations = rows::cluster_signing_keys(&*self.shared.input.state).unwrap_or_default();
-        ArchiveWritePermit::series_folder(
-            self.shared.identity.node.get(),
-            &self.signer_after_rotations(&rotations).public_key(),
-        )
+        let key = self.signer_after_rotations(&rotations).public_key();
+        ArchiveWritePermit::series_folder(self.shared.identity.node.get(), &key)
     }
 
     /// Each key rotation gives the node a new signing key, and with it a new series.
@@ -257,11 +246,11 @@ impl Archiver {
         loop {
             let started_at = Instant::now();
             let mut result = self.run_once(&mut writer).await;
-            while matches!(result, Err(ArchiveWriteError::Rotated)) {
+            while matches!(result, Err(WriteError::Rotated)) {
                 writer = None;
                 result = self.run_once(&mut writer).await;
             }
-            let state = self.publish_status(started_at, writer.as_ref(), result);
+            let state = self.publish(started_at, writer.as_ref(), result);
             tokio::select! {
                 () = sleep(if state == ArchiveState::Starting { START_RETRY_DELAY } else { self.shared.interval }) => {}
                 () = self.shared.wake.notified() => {}
@@ -283,7 +272,7 @@ impl Archiver {
         }
     }
 
-    async fn run_once(&self, writer: &mut Option<ArchiveWriter>) -> Result<(), ArchiveWriteError> {
+    async fn run_once(&self, writer: &mut Option<ArchiveWriter>) -> Result<(), WriteError> {
         if let Some(open) = writer
             && !open.series.is_on_disk().await
         {
@@ -298,12 +287,10 @@ impl Archiver {
             // The log must keep the entries that follow the first snapshot until they are archived.
             self.shared.snapshots.log_hold().keep_entries_after(0);
         }
-        if let Some(cluster) = rows::cluster(&*self.shared.input.state).map_err(ArchiveWriteError::from_input)? {
+        if let Some(cluster) = rows::cluster(&*self.shared.input.state)? {
             writer.series.set_lineage(lineage::lineage_of(&cluster, self.shared.identity.incarnation));
         }
-        writer.series.set_image_count(
-            rows::image_counters(&*self.shared.input.state).map_err(ArchiveWriteError::from_input)?.images,
-        );
+        writer.series.set_image_count(rows::image_counters(&*self.shared.input.state)?.images);
         let pending_input = std::mem::take(&mut *self.pending_input());
         for name in &pending_input.damaged {
             writer.series.verify_reported_file(name).await?;
@@ -330,15 +317,15 @@ impl Archiver {
     }
 
     /// Opens the archive for writing. Returns `None` until the node has the cluster's first rows and a grant.
-    async fn open_writer(&self) -> Result<Option<ArchiveWriter>, ArchiveWriteError> {
+    async fn open_writer(&self) -> Result<Option<ArchiveWriter>, WriteError> {
         let ArchiverShared { input, target, identity, peers, policy, .. } = &*self.shared;
         // The order matters: if a rotation comes between the two reads, the first run notices it before it writes a head.
-        let rotations = rows::cluster_signing_keys(&*input.state).map_err(ArchiveWriteError::from_input)?;
-        let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(ArchiveWriteError::from_input)? else {
+        let rotations = rows::cluster_signing_keys(&*input.state)?;
+        let Some(recovery_slot) = rows::recovery_slot(&*input.state)? else {
             return Ok(None);
         };
         let location = self.open_location()?;
-        let target = SeriesWriteOptions { signer: self.signer_after_rotations(&rotations), ..target.clone() };
+        let target = SeriesOptions { signer: self.signer_after_rotations(&rotations), ..target.clone() };
         let survey = SeriesListing::read_from(&location).await?;
         let key = target.signer.public_key();
         // After a power cut the rows may be behind the archive until the node has applied its log again.
@@ -351,9 +338,7 @@ impl Archiver {
             Some(grant) => Some(grant.clone()),
             None => peers.obtain_signing_grant(key, rotations.len()).await,
         };
-        let is_current = |cluster_key: PublicKey| {
-            rotations.last().is_none_or(|last| last.after.to_bytes() == cluster_key.to_bytes())
-        };
+        let is_current = |key: PublicKey| rotations.last().is_none_or(|last| last.after.to_bytes() == key.to_bytes());
         let Some(grant) = grant.filter(|grant| is_current(grant.cluster_key)) else { return Ok(None) };
         let mark = ArchiveMark::read(&target.directory).await;
         self.shared.status.send_modify(|status| status.mark = mark);
@@ -377,17 +362,12 @@ impl Archiver {
         Ok(Some(ArchiveWriter::new(input.clone(), series, *policy)))
     }
 
-    fn publish_status(
-        &self,
-        started_at: Instant,
-        writer: Option<&ArchiveWriter>,
-        result: Result<(), ArchiveWriteError>,
-    ) -> ArchiveState {
+    fn publish(&self, began: Instant, writer: Option<&ArchiveWriter>, result: Result<(), WriteError>) -> ArchiveState {
         let series = writer.map(|writer| &writer.series).filter(|series| !series.periods().is_empty());
         let state = match &result {
             Ok(()) if series.is_none() => ArchiveState::Starting,
             Ok(()) => ArchiveState::Running,
-            Err(ArchiveWriteError::NoSpace) => ArchiveState::Paused,
+            Err(WriteError::NoSpace) => ArchiveState::Paused,
             Err(_) => ArchiveState::Failing,
         };
         let periods = series.map(|series| series.periods().to_vec()).unwrap_or_default();
@@ -400,18 +380,10 @@ impl Archiver {
         let head = series.map(|series| series.head().clone());
         let is_over_limit = bytes > self.shared.policy.bytes_max;
         let key_changes = writer.map_or(0, |writer| writer.key_changes);
-        let started_at = Some(started_at);
+        let started_at = Some(began);
         let mark = self.mark();
-        let previous = self.shared.status.send_replace(ArchiveStatus {
-            state,
-            head,
-            periods,
-            bytes,
-            is_over_limit,
-            key_changes,
-            started_at,
-            mark,
-        });
+        let status = ArchiveStatus { state, head, periods, bytes, is_over_limit, key_changes, started_at, mark };
+        let previous = self.shared.status.send_replace(status);
         match result {
             _ if previous.state == state => {}
             Ok(()) => info!("the archive is up to date"),

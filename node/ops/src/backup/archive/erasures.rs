@@ -28,21 +28,16 @@ impl ErasureLists {
         self.doubted.extend(erasure_times_by_key(keys));
     }
 
-    /// Adds an erasure list from a file, and returns whether `cluster_key` has signed it.
+    /// Adds an erasure list from a file, and returns whether `key` has signed it.
     ///
     /// # Errors
     /// The file is not an erasure list of this cluster.
-    pub fn add_list_file(
-        &mut self,
-        file: &[u8],
-        cluster: ClusterId,
-        cluster_key: &PublicKey,
-    ) -> Result<bool, ReadError> {
+    pub fn add_list_file(&mut self, file: &[u8], cluster: ClusterId, key: &PublicKey) -> Result<bool, ReadError> {
         let list = ErasureList::parse(file).ok_or(ReadError::NoErasureList)?;
         if list.cluster_id.as_bytes() != cluster.as_bytes() {
             return Err(ReadError::ForeignErasureList);
         }
-        let is_verified = list.is_signed_by(cluster_key);
+        let is_verified = list.is_signed_by(key);
         if is_verified {
             self.add_verified_list(&list.keys, list.until_ms)
         } else {

@@ -3,12 +3,16 @@
 use plantao_net::archive;
 use plantao_net::archive::{RestorablePeriod, Timeline};
 use plantao_net::time::format_rfc3339;
+use plantao_node_rules::ViewFault;
 use plantao_node_store::storage::state;
 use plantao_text::{Phrase, Text, text};
+use tokio::task::JoinError;
+
+pub(super) type AnyError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Why a run of the archive stopped. The next run tries again.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum ArchiveWriteError {
+pub(super) enum WriteError {
     #[error("{}", Phrase("request-write-no-space"))]
     NoSpace,
     #[error("{}", Phrase("request-write-rotated"))]
@@ -16,12 +20,24 @@ pub(super) enum ArchiveWriteError {
     #[error(transparent)]
     Files(#[from] archive::Error),
     #[error("{}", Phrase("request-write-input"))]
-    Input(#[source] Box<dyn std::error::Error + Send + Sync>),
+    Input(#[source] AnyError),
 }
 
-impl ArchiveWriteError {
-    pub(super) fn from_input(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
+impl WriteError {
+    pub(super) fn input(error: impl Into<AnyError>) -> Self {
         Self::Input(error.into())
+    }
+}
+
+impl From<JoinError> for WriteError {
+    fn from(error: JoinError) -> Self {
+        Self::input(error)
+    }
+}
+
+impl From<ViewFault> for WriteError {
+    fn from(fault: ViewFault) -> Self {
+        Self::input(fault)
     }
 }
 
@@ -34,11 +50,8 @@ pub struct RecoveryKeyLabel {
 
 impl std::fmt::Display for RecoveryKeyLabel {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(
-            f,
-            "{}",
-            text!("request-recovery-key-of-archive", number = self.number, made = self.created_at_ms.map(format_time))
-        )
+        let made = self.created_at_ms.map(format_time);
+        write!(f, "{}", text!("request-recovery-key-of-archive", number = self.number, made))
     }
 }
 
@@ -92,8 +105,7 @@ pub enum ReadError {
     #[error("{}", Phrase("request-read-foreign-erasure-list"))]
     ForeignErasureList,
     /// Replaying the log with this program's rules does not produce the rows that the node had.
-    #[error(
-        "{}", text!("request-read-diverged", index))]
+    #[error("{}", text!("request-read-diverged", index))]
     Diverged {
         /// The log index at which the difference was detected.
         index: u64,
@@ -103,7 +115,7 @@ pub enum ReadError {
     State(#[from] state::Error),
     /// Reading the restored rows failed.
     #[error("{}", Phrase("request-read-view"))]
-    View(#[from] plantao_node_rules::ViewFault),
+    View(#[from] ViewFault),
 }
 
 impl ReadError {
@@ -127,8 +139,8 @@ fn join_lines(items: &[Text]) -> Text {
 fn format_periods(periods: &[RestorablePeriod]) -> Text {
     // The message shows whole seconds, so the start is rounded up to stay within the period.
     let first = |one: &RestorablePeriod| (one.from_ms.saturating_add(999) / 1_000 * 1_000).min(one.to_ms);
-    let each = periods
-        .iter()
-        .map(|one| text!("request-from-to", one = format_time(first(one)), to_ms = format_time(one.to_ms)));
-    each.reduce(|one, other| text!("cli-both", one, other)).unwrap_or_default()
+    let range = |one: &RestorablePeriod| {
+        text!("request-from-to", one = format_time(first(one)), to_ms = format_time(one.to_ms))
+    };
+    periods.iter().map(range).reduce(|one, other| text!("cli-both", one, other)).unwrap_or_default()
 }

@@ -90,9 +90,8 @@ impl ArchivedKeys {
             rows.write(Changes::from([(rows::data_key_row_key(KeyOwner::FormerEpoch), None)]));
         } else {
             rows.write(held.iter().filter(|(row, _)| !is_owned(row)).map(|(row, _)| (row.clone(), None)).collect());
-            rows.write(
-                self.cluster_keys.rows().iter().map(|(row, value)| (row.clone(), Some(value.clone()))).collect(),
-            );
+            let archived = self.cluster_keys.rows().iter();
+            rows.write(archived.map(|(row, value)| (row.clone(), Some(value.clone()))).collect());
             epoch = self.epoch()?;
         }
         rows.write(rotation::adjust_restored_rotation_rows(&rows, epoch, now)?);

@@ -22,13 +22,8 @@ fn fork_of(RecoveryRow { recovery, at, .. }: &RecoveryRow) -> Fork {
     let at_ms = at.millis();
     let unique =
         [&recovery.reason.to_bytes()[..], &incarnation.to_be_bytes(), &index.to_be_bytes(), &at_ms.to_be_bytes()];
-    Fork {
-        timeline: TimelineId::derive_from(&unique.concat()),
-        incarnation,
-        index,
-        at_ms,
-        parent_last_index: index_in_restore_tag(recovery.reason),
-    }
+    let timeline = TimelineId::derive_from(&unique.concat());
+    Fork { timeline, incarnation, index, at_ms, parent_last_index: index_in_restore_tag(recovery.reason) }
 }
 
 /// Returns the tag of a restore that read its parent timeline up to log index `known`. `random` makes the new timeline unique.

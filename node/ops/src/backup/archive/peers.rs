@@ -44,9 +44,8 @@ impl ArchivePeers {
     /// Returns the grant for this node's key after `rotations` key rotations. A node with the root key signs the grant itself.
     /// Any other node gets it from the first unit that answers.
     pub(super) async fn obtain_signing_grant(&self, key: PublicKey, rotations: usize) -> Option<SignedArchivePermit> {
-        if let Some((grant, _)) =
-            self.sign_grant(self.own_identity.node, key).filter(|(_, signed_after)| *signed_after as usize == rotations)
-        {
+        let own = self.own_identity.node;
+        if let Some((grant, _)) = self.sign_grant(own, key).filter(|(_, after)| *after as usize == rotations) {
             return Some(grant);
         }
         // Only units are asked, because any other node could name its own key as the recipient.
@@ -54,8 +53,7 @@ impl ArchivePeers {
             let request = wire::GetGrantRequest { header: peer.header, node_key: key.to_bytes().to_vec().into() };
             if let Ok(Ok(answer)) = timeout(GRANT_TIME_MAX, peer.client.get_grant(request)).await
                 && let Some(grant) = SignedArchivePermit::parse(&answer.get_ref().grant)
-                && (grant.node, grant.node_key, answer.get_ref().rotations as usize)
-                    == (self.own_identity.node, key, rotations)
+                && (grant.node, grant.node_key, answer.get_ref().rotations as usize) == (own, key, rotations)
             {
                 return Some(grant);
             }
@@ -98,13 +96,10 @@ impl ArchivePeers {
         let others =
             self.requests.consensus().status().members.into_iter().filter(|other| other.id != self.own_identity.node);
         let connect = others.filter_map(|other| {
-            let client = ArchiveServiceClient::new(
-                self.channels.channel(other.id, &other.member.peer_address, Lane::Capped).ok()?,
-            );
-            Some((
-                other.member.keyed,
-                PeerArchive { node: other.id, client, header: Some(self.own_identity.header(other.id)) },
-            ))
+            let channel = self.channels.channel(other.id, &other.member.peer_address, Lane::Capped).ok()?;
+            let header = Some(self.own_identity.header(other.id));
+            let client = ArchiveServiceClient::new(channel);
+            Some((other.member.keyed, PeerArchive { node: other.id, client, header }))
         });
         connect.collect()
     }

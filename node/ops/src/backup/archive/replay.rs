@@ -7,9 +7,10 @@
 //! If a file is damaged, the replay uses another node's file or an older snapshot.
 
 use super::content::{LogFile, RowTotals, RowsFile};
-use super::error::ReadError;
+use super::error::{AnyError, ReadError};
 use super::patient_keys;
-use super::sources::{ArchiveSources, ListedArchiveFile};
+use super::sources::{ArchiveSources, ListedFile};
+use minicbor::Decode;
 use plantao_net::archive::{Catalog, FileKind};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_rules::base::view::Row;
@@ -49,20 +50,13 @@ pub struct ReplayResult {
 ///
 /// # Errors
 /// The directory cannot be used.
-pub fn create_scratch_store(
-    directory: &Path,
-    cluster: ClusterId,
-) -> Result<Arc<dyn StateStore>, Box<dyn std::error::Error + Send + Sync>> {
+pub fn create_scratch_store(directory: &Path, cluster: ClusterId) -> Result<Arc<dyn StateStore>, AnyError> {
     let owner = StateOwner { cluster, incarnation: 1, node: NodeId(1) };
-    let seal = Arc::new(StorageCipher::new(StorageKey::generate(&SystemEntropy), cluster, owner.node, &SystemEntropy));
-    let snapshots = SnapshotStore::open(&directory.join("snapshots"), seal.clone())?;
-    let options = open_state::StateOptions {
-        dir: directory.join("state"),
-        owner,
-        engine: EngineKind::Fjall,
-        cipher: seal,
-        schema: rows::SCHEMA,
-    };
+    let cipher =
+        Arc::new(StorageCipher::new(StorageKey::generate(&SystemEntropy), cluster, owner.node, &SystemEntropy));
+    let snapshots = SnapshotStore::open(&directory.join("snapshots"), cipher.clone())?;
+    let dir = directory.join("state");
+    let options = open_state::StateOptions { dir, owner, engine: EngineKind::Fjall, cipher, schema: rows::SCHEMA };
     Ok(open_state::open(&options, &snapshots)?.store)
 }
 
@@ -102,15 +96,13 @@ pub fn replay(
     if upgrade::level(&store)? > LEVEL_NEWEST {
         return Err(ReadError::Diverged { index });
     }
+    let last_indexes = catalogs.iter().filter_map(|catalog| catalog.files.keys().map(|name| name.last).max());
     Ok(ReplayResult {
         last: LogId { term, index },
         time: ClusterTime::saturating_from_millis(meta.last_time),
         erased_patients: erased + lost_keys,
         lost_keys,
-        known_index: catalogs
-            .iter()
-            .filter_map(|catalog| catalog.files.keys().map(|name| name.last).max())
-            .fold(index, u64::max),
+        known_index: last_indexes.fold(index, u64::max),
     })
 }
 
@@ -146,10 +138,7 @@ struct Replay<'a> {
 }
 
 impl Replay<'_> {
-    fn read_archive_file<T: for<'b> minicbor::Decode<'b, ()>>(
-        &mut self,
-        file: &ListedArchiveFile<'_>,
-    ) -> Result<Option<T>, ReadError> {
+    fn read_file<T: for<'b> Decode<'b, ()>>(&mut self, file: &ListedFile<'_>) -> Result<Option<T>, ReadError> {
         let content = self.sources.read(file)?;
         self.unreadable.extend(content.is_none().then(|| file.path()));
         self.files += 1;
@@ -158,17 +147,16 @@ impl Replay<'_> {
     }
 
     fn install_snapshot(&mut self, catalogs: &[Catalog]) -> Result<(), ReadError> {
-        let mut snapshots: Vec<Vec<ListedArchiveFile<'_>>> = Vec::new();
+        let mut snapshots: Vec<Vec<ListedFile<'_>>> = Vec::new();
         for catalog in catalogs {
-            let parts: Vec<_> = ListedArchiveFile::all_in_catalog(catalog, FileKind::Snapshot)
-                .filter(|part| part.name.time_ms <= self.at_ms)
-                .collect();
+            let parts = ListedFile::all_in_catalog(catalog, FileKind::Snapshot);
+            let parts = Vec::from_iter(parts.filter(|part| part.name.time_ms <= self.at_ms));
             snapshots.extend(parts.chunk_by(|a, b| a.name.last == b.name.last).map(<[_]>::to_vec));
         }
         snapshots.sort_by_key(|parts| std::cmp::Reverse(parts[0].name.last));
         for parts in snapshots {
             let last = parts[parts.len() - 1];
-            let Some(end) = self.read_archive_file::<RowsFile>(&last)?.and_then(|file| file.end) else { continue };
+            let Some(end) = self.read_file::<RowsFile>(&last)?.and_then(|file| file.end) else { continue };
             let meta = StateMeta {
                 applied: Some(EntryId { term: end.term, node: 0, index: last.name.last }),
                 rows: end.totals.rows,
@@ -183,11 +171,9 @@ impl Replay<'_> {
                 (Err(state::Error::SnapshotMismatch), None) => continue,
                 (installed, None) => installed?,
             }
-            for gain in rows::key_rows(&store)?
-                .iter()
-                .filter_map(|(key, value)| patient_keys::placeholder_digest_delta(key, value))
-            {
-                digest::merge(&mut self.digest_delta, &gain);
+            for (key, value) in rows::key_rows(&store)? {
+                let gain = patient_keys::placeholder_digest_delta(&key, &value);
+                digest::merge(&mut self.digest_delta, &gain.unwrap_or(digest::EMPTY));
             }
             return Ok(());
         }
@@ -196,12 +182,12 @@ impl Replay<'_> {
 
     /// Applies the log files. Returns whether the replay reached the requested time or the index `last`.
     fn apply_log(&mut self, catalogs: &[Catalog], last: u64) -> Result<bool, ReadError> {
-        let mut files: Vec<ListedArchiveFile<'_>> =
-            catalogs.iter().flat_map(|one| ListedArchiveFile::all_in_catalog(one, FileKind::Log)).collect();
+        let mut files: Vec<ListedFile<'_>> =
+            catalogs.iter().flat_map(|one| ListedFile::all_in_catalog(one, FileKind::Log)).collect();
         files.sort_by_key(|file| file.name.first);
         for file in files {
             if (file.name.first..=file.name.last).contains(&self.next_index())
-                && let Some(content) = self.read_archive_file(&file)?
+                && let Some(content) = self.read_file(&file)?
                 && !self.apply_log_file(file.name.first, &content)?
             {
                 return Ok(true);
@@ -281,19 +267,15 @@ impl Replay<'_> {
         let (changes, erased) = privacy::erase_listed_patients(&rows, erased)?;
         rows.write(changes);
         let applied = EntryId { index: self.next_index(), ..meta.applied.unwrap_or_default() };
-        self.store.apply(StateBatch {
-            changes: rows.into_changes(),
-            applied,
-            last_time: meta.last_time,
-            ..StateBatch::default()
-        })?;
+        let changes = rows.into_changes();
+        self.store.apply(StateBatch { changes, applied, last_time: meta.last_time, ..StateBatch::default() })?;
         Ok((erased, restored_keys.lost_key_count))
     }
 }
 
 struct SnapshotRows<'a, 'b, 'c> {
     replay: &'a mut Replay<'b>,
-    parts: std::vec::IntoIter<ListedArchiveFile<'c>>,
+    parts: std::vec::IntoIter<ListedFile<'c>>,
     /// An error from reading the archive. It is kept here because the store's error type cannot carry it.
     failure: Option<ReadError>,
 }
@@ -301,7 +283,7 @@ struct SnapshotRows<'a, 'b, 'c> {
 impl RowSource for SnapshotRows<'_, '_, '_> {
     fn next_rows(&mut self) -> Result<Vec<Row>, state::Error> {
         let Some(part) = self.parts.next() else { return Ok(Vec::new()) };
-        let file = self.replay.read_archive_file(&part).unwrap_or_else(|failure| {
+        let file = self.replay.read_file(&part).unwrap_or_else(|failure| {
             self.failure = Some(failure);
             None
         });

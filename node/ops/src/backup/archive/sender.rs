@@ -53,9 +53,8 @@ impl ArchiveSender {
                 let can_wait = true;
                 let permit =
                     bandwidth.acquire_to_serve(to.unwrap_or(ARCHIVE_LINK.get()), piece.len() as u64, can_wait).await;
-                permit.map(|_| piece).ok_or_else(|| {
-                    localized_status(tonic::Code::Unavailable, Phrase("request-links-bulk-allows-no-transfer"))
-                })
+                let why = Phrase("request-links-bulk-allows-no-transfer");
+                permit.map(|_| piece).ok_or_else(|| localized_status(tonic::Code::Unavailable, why))
             }
         };
         stream::once(pieces).try_flatten().and_then(paced).boxed()
@@ -139,16 +138,10 @@ impl PeerArchiveService {
 impl ArchiveService for PeerArchiveService {
     async fn get_grant(&self, request: call::GetGrant) -> Reply<wire::GetGrantResponse> {
         let node = self.authorizer.authorize(&request)?;
-        let key = request
-            .get_ref()
-            .node_key
-            .as_ref()
-            .try_into()
-            .map_err(|_| Status::invalid_argument("a key has 32 bytes"))?;
-        let (grant, rotations) = self
-            .peers
-            .sign_grant(node, PublicKey(key))
-            .ok_or_else(|| Status::unavailable("this node has no root key"))?;
+        let key = request.get_ref().node_key.as_ref().try_into();
+        let key = key.map_err(|_| Status::invalid_argument("a key has 32 bytes"))?;
+        let signed = self.peers.sign_grant(node, PublicKey(key));
+        let (grant, rotations) = signed.ok_or_else(|| Status::unavailable("this node has no root key"))?;
         Ok(wire::GetGrantResponse { grant: grant.text(), rotations })
     }
 

@@ -6,7 +6,7 @@
 //! ```
 //! A crash leaves the last head with all its files, and perhaps some that no head names.
 
-use super::error::ArchiveWriteError;
+use super::error::{AnyError, WriteError};
 use super::retention::{self, FileSizes, RetentionPolicy};
 use minicbor::Encode;
 use plantao_net::archive::{
@@ -28,7 +28,7 @@ const HEADS_KEPT: usize = 3;
 
 /// Where and how a series is written.
 #[derive(Clone)]
-pub(super) struct SeriesWriteOptions {
+pub(super) struct SeriesOptions {
     pub(super) directory: PathBuf,
     /// No file is added that would leave less free space than this.
     pub(super) free_bytes_min: u64,
@@ -44,7 +44,7 @@ pub(super) struct StagedFile {
 }
 
 pub(super) struct ArchiveSeries {
-    target: SeriesWriteOptions,
+    target: SeriesOptions,
     location: ArchiveLocation,
     head: ArchiveHead,
     /// The files that the next head will list.
@@ -62,7 +62,7 @@ pub(super) struct ArchiveSeries {
 impl ArchiveSeries {
     /// Opens the series of `head`, and continues from the files that `survey` found.
     pub(super) fn open(
-        target: SeriesWriteOptions,
+        target: SeriesOptions,
         location: ArchiveLocation,
         mut head: ArchiveHead,
         survey: &SeriesListing,
@@ -79,12 +79,10 @@ impl ArchiveSeries {
             let entry = survey.entries.get(&format!("{folder}{}", name.path(digest)));
             sizes.extend(entry.map(|entry| (*name, entry.bytes)));
         }
+        let indexes =
+            ours().filter(|(_, path)| FileName::parse(path).is_none()).map(|(path, _)| path.clone()).collect();
         let mut series = Self {
-            indexes: [
-                ours().filter(|(_, path)| FileName::parse(path).is_none()).map(|(path, _)| path.clone()).collect(),
-                BTreeSet::new(),
-            ]
-            .into(),
+            indexes: [indexes, BTreeSet::new()].into(),
             head: ArchiveHead {
                 until_ms: own_catalog.map_or(0, |catalog| catalog.head.until_ms),
                 erased: own_catalog.map(|catalog| catalog.head.erased.clone()).unwrap_or_default(),
@@ -113,7 +111,7 @@ impl ArchiveSeries {
 
     /// Takes over the snapshots and entries that this node archived before a key rotation. Once this series has a head, the
     /// former series is deleted, with its recovery slot and keys.
-    pub(super) async fn adopt_previous_series(&mut self, survey: &SeriesListing) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn adopt_previous_series(&mut self, survey: &SeriesListing) -> Result<(), WriteError> {
         let folder = format!("{}/", self.head.series_folder());
         let rotations = self.head.former_keys.len();
         if rotations == 0 {
@@ -123,18 +121,14 @@ impl ArchiveSeries {
         let former = survey.catalogs.iter().rfind(|catalog| catalog.head.former_keys.len() < rotations);
         let Some(former) = former.filter(|_| self.digests.is_empty()) else { return Ok(()) };
         let (mut links, mut files) = (Vec::new(), Vec::new());
-        for (name, digest) in
-            former.files.iter().filter(|(name, _)| matches!(name.kind, FileKind::Snapshot | FileKind::Log))
-        {
+        let is_history = |name: &FileName| matches!(name.kind, FileKind::Snapshot | FileKind::Log);
+        for (name, digest) in former.files.iter().filter(|(name, _)| is_history(name)) {
             let path = format!("{}/{}", former.head.series_folder(), name.path(digest));
             let Some(entry) = survey.entries.get(&path) else { continue };
             links.push([path, self.path(name, digest)].map(|path| self.target.directory.join(path)));
             files.push(StagedFile { name: *name, digest: *digest, bytes: entry.bytes });
         }
-        blocking(move || hard_link_or_copy_all(&links))
-            .await
-            .map_err(ArchiveWriteError::from_input)?
-            .map_err(ArchiveWriteError::Input)?;
+        blocking(move || hard_link_or_copy_all(&links)).await?.map_err(WriteError::Input)?;
         self.add_files(files);
         Ok(())
     }
@@ -182,7 +176,7 @@ impl ArchiveSeries {
         &self,
         name: FileName,
         content: impl Encode<()> + Send + 'static,
-    ) -> Result<StagedFile, ArchiveWriteError> {
+    ) -> Result<StagedFile, WriteError> {
         let cluster = ClusterId::from_bytes(*self.head.grant.cluster_id.as_bytes());
         let recipient = self.head.grant.recipient;
         let entropy = self.target.entropy.clone();
@@ -191,10 +185,10 @@ impl ArchiveSeries {
             let file = encrypt_file(cluster, &recipient, &plaintext, &*entropy);
             (sha256(&file), file)
         });
-        let (digest, file) = sealing.await.map_err(ArchiveWriteError::from_input)?;
+        let (digest, file) = sealing.await?;
         let bytes = file.len() as u64;
         if !self.has_space(bytes).await {
-            return Err(ArchiveWriteError::NoSpace);
+            return Err(WriteError::NoSpace);
         }
         self.location.write(&self.path(&name, &digest), file.into()).await?;
         Ok(StagedFile { name, digest, bytes })
@@ -210,7 +204,7 @@ impl ArchiveSeries {
     }
 
     /// Deletes written files that will not be added to the series.
-    pub(super) async fn discard_files(&self, files: Vec<StagedFile>) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn discard_files(&self, files: Vec<StagedFile>) -> Result<(), WriteError> {
         for file in files {
             self.location.remove(&self.path(&file.name, &file.digest)).await?;
         }
@@ -237,7 +231,7 @@ impl ArchiveSeries {
     }
 
     /// Verifies a file that was reported as damaged. A report alone removes nothing, because remote callers can request any path.
-    pub(super) async fn verify_reported_file(&mut self, name: &FileName) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn verify_reported_file(&mut self, name: &FileName) -> Result<(), WriteError> {
         if let Some(digest) = self.digests.get(name)
             && self.location.read_verified(&self.path(name, digest), digest).await?.is_none()
         {
@@ -249,14 +243,10 @@ impl ArchiveSeries {
     /// Unlists a missing or damaged file, and the files that are useless without it. The next run replaces them if it can.
     fn unlist_damaged(&mut self, damaged: &FileName) {
         if self.digests.contains_key(damaged) {
-            tracing::warn!(
-                folder = damaged.kind.folder(),
-                index = damaged.last,
-                "a file of the archive is missing or damaged"
-            );
-            self.unlist_files(|name| {
-                name.kind == damaged.kind && (name.kind == FileKind::Keys || name.last == damaged.last)
-            });
+            let folder = damaged.kind.folder();
+            tracing::warn!(folder, index = damaged.last, "a file of the archive is missing or damaged");
+            let is_keys = damaged.kind == FileKind::Keys;
+            self.unlist_files(|name| name.kind == damaged.kind && (is_keys || name.last == damaged.last));
         }
     }
 
@@ -272,7 +262,7 @@ impl ArchiveSeries {
     }
 
     /// Deletes unlisted files, mostly replaced key files, once they have been out of use for 30 days.
-    pub(super) async fn delete_old_unlisted_files(&self, now_ms: i64) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn delete_old_unlisted_files(&self, now_ms: i64) -> Result<(), WriteError> {
         // A set of keys is in use until the next snapshot.
         let cutoff_ms =
             retention::retention_cutoff_ms(&self.sizes, KEPT_DAYS_MIN + retention::SNAPSHOT_EVERY_DAYS, now_ms);
@@ -287,7 +277,7 @@ impl ArchiveSeries {
     }
 
     /// Deletes the key files up to `until_ms` that the last head does not list.
-    pub(super) async fn delete_unlisted_key_files(&self, until_ms: i64) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn delete_unlisted_key_files(&self, until_ms: i64) -> Result<(), WriteError> {
         let folder = self.head.series_folder();
         let keys = self.digests.iter().filter(|(name, _)| name.kind == FileKind::Keys);
         let listed: BTreeSet<String> = keys.map(|(name, digest)| self.path(name, digest)).collect();
@@ -301,7 +291,7 @@ impl ArchiveSeries {
     }
 
     /// Writes a head if files changed, or if `until_ms` says that the series is complete up to a later time.
-    pub(super) async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<(), WriteError> {
         if self.digests.is_empty() || !self.is_changed && until_ms <= Some(self.head.until_ms) {
             return Ok(());
         }
@@ -309,9 +299,7 @@ impl ArchiveSeries {
         let until_ms = timeline.map(|name| name.time_ms).chain(until_ms).max().unwrap_or_default();
         let head = ArchiveHead { sequence: self.head.sequence + 1, until_ms, ..self.head.clone() };
         let (files, sizes, signer) = (self.digests.clone(), self.sizes.clone(), Arc::clone(&self.target.signer));
-        let catalog = blocking(move || Catalog::sign_with_lengths(head, files, sizes, &signer))
-            .await
-            .map_err(ArchiveWriteError::from_input)?;
+        let catalog = blocking(move || Catalog::sign_with_lengths(head, files, sizes, &signer)).await?;
         let mut paths = BTreeSet::new();
         for (path, bytes) in catalog.index_files() {
             if self.indexes.back().is_none_or(|last| !last.contains(&path)) {
@@ -337,7 +325,7 @@ impl ArchiveSeries {
 }
 
 /// Gives each file a second, durable name. A file system without hard links gets copies.
-fn hard_link_or_copy_all(links: &[[PathBuf; 2]]) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+fn hard_link_or_copy_all(links: &[[PathBuf; 2]]) -> Result<(), AnyError> {
     let folders: BTreeSet<_> = links.iter().filter_map(|[_, new]| new.parent()).collect();
     folders.iter().try_for_each(|folder| create_dir_durably(folder))?;
     for [old, new] in links {

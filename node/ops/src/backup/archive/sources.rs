@@ -101,25 +101,18 @@ impl ArchiveSources {
         found.sort_by_key(|(_, catalog)| std::cmp::Reverse((catalog.head.incarnation, catalog.head.until_ms)));
         let newest_head = match found.first() {
             Some((_, newest_head)) => &newest_head.head,
-            None if damaged_heads.is_empty() && locations.len() == 1 => {
-                return Err(locations[0].no_archive_error().into());
-            }
-            None if damaged_heads.is_empty() => return Err(archive::Error::Empty { location: names.join(", ") }.into()),
-            None => return Err(ReadError::NoSnapshot(damaged_heads)),
+            None if !damaged_heads.is_empty() => return Err(ReadError::NoSnapshot(damaged_heads)),
+            None if locations.len() == 1 => return Err(locations[0].no_archive_error().into()),
+            None => return Err(archive::Error::Empty { location: names.join(", ") }.into()),
         };
-        let newest_recovery_key = RecoveryKeyLabel {
-            number: newest_head.recovery_key_number(),
-            created_at_ms: recovery_keys.get(&newest_head.recovery_key_number()).copied(),
-        };
+        let number = newest_head.recovery_key_number();
+        let newest_recovery_key = RecoveryKeyLabel { number, created_at_ms: recovery_keys.get(&number).copied() };
         let root = match secret {
             ArchiveSecret::Root(root) => *root,
             ArchiveSecret::RecoveryKey(phrase) => {
-                open_recovery_slot(found.iter().map(|(_, catalog)| &catalog.head), &phrase).ok_or_else(|| {
-                    ReadError::OtherSecret {
-                        cluster: newest_head.grant.cluster.clone(),
-                        recovery_key: newest_recovery_key,
-                    }
-                })?
+                let root = open_recovery_slot(found.iter().map(|(_, catalog)| &catalog.head), &phrase);
+                let cluster = newest_head.grant.cluster.clone();
+                root.ok_or(ReadError::OtherSecret { cluster, recovery_key: newest_recovery_key })?
             }
         };
         let keys = ArchiveKeys::derive_from_root(&root, cluster_of(newest_head));
@@ -149,9 +142,8 @@ impl ArchiveSources {
         if !sources.newest_head().former_keys.is_empty() {
             // Files from before a rotation need secrets that only the key files have.
             let archived = sources.archived_keys(&[])?;
-            let keys = archived
-                .keyring(sources.cluster(), &sources.root_key)?
-                .and_then(|ring| ring.archive_keys_of_all_epochs().ok());
+            let keyring = archived.keyring(sources.cluster(), &sources.root_key)?;
+            let keys = keyring.and_then(|ring| ring.archive_keys_of_all_epochs().ok());
             sources.keys = keys.ok_or(ReadError::NoKeys(archived.unreadable))?;
         }
         Ok(sources)
@@ -246,8 +238,7 @@ impl ArchiveSources {
     pub fn backup_copies(&self) -> Result<Vec<(CopyId, String)>, ReadError> {
         let mut copies = Vec::new();
         for place in &self.locations {
-            let id = self.runtime.block_on(place.copy_id())?;
-            copies.extend(id.map(|id| (CopyId::from_bytes(*id.as_bytes()), place.to_string())));
+            copies.extend(self.copy_id(place)?.map(|id| (id, place.to_string())));
         }
         Ok(copies)
     }
@@ -259,8 +250,7 @@ impl ArchiveSources {
     pub fn oldest_key_file_times(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
         let mut oldest = Vec::new();
         for place in &self.locations {
-            let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
-            oldest.extend(id.zip(self.runtime.block_on(place.oldest_key_file_ms())?));
+            oldest.extend(self.copy_id(place)?.zip(self.runtime.block_on(place.oldest_key_file_ms())?));
         }
         Ok(oldest)
     }
@@ -272,7 +262,7 @@ impl ArchiveSources {
     pub fn last_updates(&self) -> Result<Vec<(CopyId, ClusterTime, u64)>, ReadError> {
         let mut updates = Vec::new();
         for place in &self.locations {
-            let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
+            let id = self.copy_id(place)?;
             let catalogs = self.runtime.block_on(SeriesListing::read_from(place))?.catalogs;
             if let Some((id, catalog)) = id.zip(catalogs.last()) {
                 let until = ClusterTime::saturating_from_millis(catalog.head.until_ms);
@@ -285,9 +275,8 @@ impl ArchiveSources {
 
     /// Records items that the restore needs and that no copy has.
     pub fn record_loss(&self, lost: impl IntoIterator<Item = impl Display>) {
-        self.damage_report()
-            .lost
-            .extend(lost.into_iter().map(|item| Text::from_display(&item)).map(|item| (item.english(), item)));
+        let texts = lost.into_iter().map(|item| Text::from_display(&item));
+        self.damage_report().lost.extend(texts.map(|item| (item.english(), item)));
     }
 
     /// Returns the items that were recorded as lost so far.
@@ -339,7 +328,7 @@ impl ArchiveSources {
     pub fn revoked_certificates(&self) -> Result<Option<Vec<u8>>, ReadError> {
         let mut unreadable = Vec::new();
         let catalogs = self.ancestry().into_iter().flat_map(|(timeline, _)| &timeline.catalogs);
-        for file in catalogs.flat_map(|catalog| ListedArchiveFile::all_in_catalog(catalog, FileKind::Revoked)) {
+        for file in catalogs.flat_map(|catalog| ListedFile::all_in_catalog(catalog, FileKind::Revoked)) {
             match self.read::<ByteVec>(&file)? {
                 Some(list) => return Ok(Some(list.into())),
                 None => unreadable.push(file.path()),
@@ -358,9 +347,8 @@ impl ArchiveSources {
         // Replaced key files need no signature: a key is used only if it decrypts and a verified row has its key id.
         for place in self.locations.iter().filter(|_| !is_whole && self.loss == LostFilePolicy::Accept) {
             for path in self.runtime.block_on(place.list("archive"))?.keys().filter(|path| path.contains("/keys/")) {
-                if let Some(found) =
-                    self.runtime.block_on(place.read(path))?.and_then(|file| self.decrypt_and_decode(&file))
-                {
+                let file = self.runtime.block_on(place.read(path))?;
+                if let Some(found) = file.and_then(|file| self.decrypt_and_decode(&file)) {
                     keys.add_key_file(found);
                 }
             }
@@ -374,11 +362,9 @@ impl ArchiveSources {
             let before = keys.unreadable.len();
             let mut cluster = Changes::new();
             keys.unreadable.extend(catalog.lost_lists.iter().cloned());
-            for file in ListedArchiveFile::all_in_catalog(catalog, FileKind::Keys) {
+            for file in ListedFile::all_in_catalog(catalog, FileKind::Keys) {
                 match self.read(&file)? {
-                    Some(found) => {
-                        cluster.extend(keys.add_key_file(found).into_iter().filter(|_| file.name.first == 0))
-                    }
+                    Some(rows) => cluster.extend(keys.add_key_file(rows).into_iter().filter(|_| file.name.first == 0)),
                     None => keys.unreadable.push(file.path()),
                 }
             }
@@ -393,10 +379,13 @@ impl ArchiveSources {
     }
 
     /// Reads and decodes a file. Returns `None` if no location has it intact.
-    pub(super) fn read<T: for<'b> Decode<'b, ()>>(&self, file: &ListedArchiveFile<'_>) -> Result<Option<T>, ReadError> {
-        Ok(self
-            .read_first_intact(&file.path(), |bytes| sha256(bytes) == *file.digest)?
-            .and_then(|bytes| self.decrypt_and_decode(&bytes)))
+    pub(super) fn read<T: for<'b> Decode<'b, ()>>(&self, file: &ListedFile<'_>) -> Result<Option<T>, ReadError> {
+        let bytes = self.read_first_intact(&file.path(), |bytes| sha256(bytes) == *file.digest)?;
+        Ok(bytes.and_then(|bytes| self.decrypt_and_decode(&bytes)))
+    }
+
+    fn copy_id(&self, place: &ArchiveLocation) -> Result<Option<CopyId>, ReadError> {
+        Ok(self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes())))
     }
 
     fn decrypt_and_decode<T: for<'b> Decode<'b, ()>>(&self, file: &[u8]) -> Option<T> {
@@ -475,13 +464,13 @@ impl DamageReport {
 
 /// A file that a verified head names.
 #[derive(Clone, Copy)]
-pub(super) struct ListedArchiveFile<'a> {
+pub(super) struct ListedFile<'a> {
     pub(super) name: &'a FileName,
     digest: &'a archive::Digest,
     head: &'a ArchiveHead,
 }
 
-impl<'a> ListedArchiveFile<'a> {
+impl<'a> ListedFile<'a> {
     /// Returns the catalog's files of one kind, oldest first.
     pub(super) fn all_in_catalog(catalog: &'a Catalog, kind: FileKind) -> impl Iterator<Item = Self> {
         let files = catalog.files.iter().filter(move |(name, _)| name.kind == kind);
@@ -499,9 +488,6 @@ fn cluster_of(head: &ArchiveHead) -> ClusterId {
 
 /// Tries each distinct recovery slot only once, because an attempt takes a second.
 fn open_recovery_slot<'a>(heads: impl Iterator<Item = &'a ArchiveHead>, phrase: &RecoveryKey) -> Option<RootKey> {
-    let slots: BTreeSet<(ClusterId, &[u8])> =
-        heads.map(|head| (cluster_of(head), head.recovery_slot.as_slice())).collect();
-    slots
-        .into_iter()
-        .find_map(|(cluster, slot)| KeySlot::decode(slot).ok()?.unwrap_with_recovery_key(cluster, phrase).ok())
+    let slots = BTreeSet::from_iter(heads.map(|head| (cluster_of(head), head.recovery_slot.as_slice())));
+    slots.iter().find_map(|(cluster, slot)| KeySlot::decode(slot).ok()?.unwrap_with_recovery_key(*cluster, phrase).ok())
 }

@@ -7,7 +7,7 @@
 //! A run writes only the new keys, because a daily full set would be most of what a small cluster uploads.
 
 use super::content::{ArchivedEntry, FILE_CONTENT_BYTES, LogFile, RowTotals, RowsFile, SnapshotEnd};
-use super::error::ArchiveWriteError;
+use super::error::WriteError;
 use super::patient_keys;
 use super::retention::{RetentionPolicy, is_snapshot_due, is_snapshot_worthwhile};
 use super::series::{ArchiveSeries, StagedFile};
@@ -37,14 +37,14 @@ const SNAPSHOT_BACKOFF: u32 = 20;
 
 /// The sources from which a run reads.
 #[derive(Clone)]
-pub(super) struct ArchiveWriterSources {
+pub(super) struct WriterSources {
     pub(super) log: RaftLog,
     pub(super) state: Arc<dyn StateStore>,
     pub(super) revoked_file: PathBuf,
 }
 
 pub(super) struct ArchiveWriter {
-    input: ArchiveWriterSources,
+    input: WriterSources,
     pub(super) series: ArchiveSeries,
     policy: RetentionPolicy,
     /// The list of revoked certificates that this process archived last.
@@ -64,24 +64,22 @@ struct SnapshotBackoff {
 }
 
 impl ArchiveWriter {
-    pub(super) fn new(input: ArchiveWriterSources, series: ArchiveSeries, policy: RetentionPolicy) -> Self {
+    pub(super) fn new(input: WriterSources, series: ArchiveSeries, policy: RetentionPolicy) -> Self {
         Self { input, series, policy, revoked: Vec::new(), backoff: None, key_changes: 0, has_replaced_keys: false }
     }
 
     /// Archives the applied entries. `complete_ms` is a time up to which the caller knows that no other entry was committed.
-    pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<(), WriteError> {
         // The key changes are read before the rows, so that the rows include them.
-        let wanted = purge::purge_counters(&*self.input.state).map_err(ArchiveWriteError::from_input)?;
+        let wanted = purge::purge_counters(&*self.input.state)?;
         let stale_ms = (wanted.key_changes != self.key_changes).then_some(wanted.keys_changed_at.millis());
         let written = self.write_pending_files(now_ms, stale_ms, complete_ms).await;
-        if matches!(written, Err(ArchiveWriteError::Rotated)) {
+        if matches!(written, Err(WriteError::Rotated)) {
             return written;
         }
-        let is_short_of_space = matches!(written, Err(ArchiveWriteError::NoSpace));
-        self.series.apply_retention(
-            if is_short_of_space { RetentionPolicy { bytes_max: 0, ..self.policy } } else { self.policy },
-            now_ms,
-        );
+        let is_short_of_space = matches!(written, Err(WriteError::NoSpace));
+        let policy = if is_short_of_space { RetentionPolicy { bytes_max: 0, ..self.policy } } else { self.policy };
+        self.series.apply_retention(policy, now_ms);
         // Without keys, a head would look as if all patients were erased.
         if self.full_key_file_name().is_some() {
             self.publish_head(complete_ms.filter(|_| written.is_ok())).await?;
@@ -101,12 +99,12 @@ impl ArchiveWriter {
         now_ms: i64,
         stale_ms: Option<i64>,
         complete_ms: Option<i64>,
-    ) -> Result<(), ArchiveWriteError> {
+    ) -> Result<(), WriteError> {
         // A backup or an erasure waits for this run.
         let is_awaited = complete_ms.or(stale_ms).is_some();
         self.has_replaced_keys = false;
         if !self.series.has_space(0).await {
-            return Err(ArchiveWriteError::NoSpace);
+            return Err(WriteError::NoSpace);
         }
         let meta = self.input.state.meta();
         self.check_keys_not_rotated()?;
@@ -114,8 +112,7 @@ impl ArchiveWriter {
         self.write_entries(&meta).await?;
         let fresh_bytes = self.series.files().values().sum::<u64>().saturating_sub(bytes_before);
         let is_worthwhile = !is_awaited && is_snapshot_worthwhile(self.series.files(), fresh_bytes);
-        let purged = purge::last_purge(&*self.input.state, NodeId(self.series.head().grant.node))
-            .map_err(ArchiveWriteError::from_input)?;
+        let purged = purge::last_purge(&*self.input.state, NodeId(self.series.head().grant.node))?;
         let purged_ms = (purged.number > 0 && !is_awaited).then(|| purged.at.millis());
         let has_gap = self.last_period().is_none_or(|last_period| last_period.last < applied_index_of(&meta));
         if has_gap || is_worthwhile || is_snapshot_due(self.series.files(), meta.last_time, purged_ms) {
@@ -132,18 +129,16 @@ impl ArchiveWriter {
     }
 
     /// Fails if the keys were rotated. Call it after reading rows: no post-rotation data may be encrypted to the former key.
-    fn check_keys_not_rotated(&self) -> Result<(), ArchiveWriteError> {
-        let rotations = rows::cluster_signing_keys(&*self.input.state).map_err(ArchiveWriteError::from_input)?.len();
-        if rotations == self.series.head().former_keys.len() { Ok(()) } else { Err(ArchiveWriteError::Rotated) }
+    fn check_keys_not_rotated(&self) -> Result<(), WriteError> {
+        let rotations = rows::cluster_signing_keys(&*self.input.state)?.len();
+        if rotations == self.series.head().former_keys.len() { Ok(()) } else { Err(WriteError::Rotated) }
     }
 
     /// Publishes a head. The erasure list is read after the keys, so it names every key that the key files lack.
-    async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
+    async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<(), WriteError> {
         let state = &*self.input.state;
-        if rows::privacy_head(state).map_err(ArchiveWriteError::from_input)?.list_length
-            > self.series.head().erased.len() as u64
-        {
-            self.series.set_erasure_list(erased_keys(state).map_err(ArchiveWriteError::from_input)?);
+        if rows::privacy_head(state)?.list_length > self.series.head().erased.len() as u64 {
+            self.series.set_erasure_list(erased_keys(state)?);
         }
         self.series.publish_head(until_ms).await
     }
@@ -157,7 +152,7 @@ impl ArchiveWriter {
     }
 
     /// Continues the last period up to `meta`, as far as the log has the entries.
-    async fn write_entries(&mut self, meta: &StateMeta) -> Result<(), ArchiveWriteError> {
+    async fn write_entries(&mut self, meta: &StateMeta) -> Result<(), WriteError> {
         let (Some(end), Some(applied)) = (self.last_period(), meta.applied) else { return Ok(()) };
         // After a snapshot from the leader, the log may still hold entries that were never committed. If the log has the last
         // applied entry, all earlier entries are the committed ones.
@@ -169,8 +164,7 @@ impl ArchiveWriter {
         while first <= applied.index {
             let entries = self.read_entries(first, applied.index).await?;
             let Some(last) = entries.last().map(|entry| entry.id.index) else { break };
-            let (entries, keys, stamped_ms) =
-                blocking(move || split_keys_from_entries(&entries)).await.map_err(ArchiveWriteError::from_input)??;
+            let (entries, keys, stamped_ms) = blocking(move || split_keys_from_entries(&entries)).await??;
             time_ms = time_ms.max(stamped_ms);
             let name = FileName { kind: FileKind::Log, first, last, time_ms, part: 0 };
             let totals = (last == applied.index).then_some(RowTotals { rows: meta.rows, content: meta.content });
@@ -183,24 +177,17 @@ impl ArchiveWriter {
     }
 
     /// Reads the entries for one file. Returns no entries if the log does not have `first`.
-    async fn read_entries(&self, first: u64, last: u64) -> Result<Vec<LogEntry>, ArchiveWriteError> {
-        let entries = self
-            .input
-            .log
-            .read(first..last + 1, Some(FILE_CONTENT_BYTES))
-            .await
-            .map_err(ArchiveWriteError::from_input)?;
+    async fn read_entries(&self, first: u64, last: u64) -> Result<Vec<LogEntry>, WriteError> {
+        let entries =
+            self.input.log.read(first..last + 1, Some(FILE_CONTENT_BYTES)).await.map_err(WriteError::input)?;
         Ok(if entries.first().is_some_and(|entry| entry.id.index == first) { entries } else { Vec::new() })
     }
 
-    async fn write_snapshot(&mut self) -> Result<(), ArchiveWriteError> {
+    async fn write_snapshot(&mut self) -> Result<(), WriteError> {
         let started_at = Instant::now();
         if let Some(backoff) = self.backoff.filter(|backoff| started_at < backoff.retry_at) {
-            return Err(if backoff.lacked_space {
-                ArchiveWriteError::NoSpace
-            } else {
-                ArchiveWriteError::from_input("the last snapshot failed")
-            });
+            let failed = || WriteError::input("the last snapshot failed");
+            return Err(if backoff.lacked_space { WriteError::NoSpace } else { failed() });
         }
         let mut parts = Vec::new();
         let written = match self.write_snapshot_rows(&mut parts).await {
@@ -213,7 +200,7 @@ impl ArchiveWriter {
             Err(error) => {
                 self.backoff = Some(SnapshotBackoff {
                     retry_at: started_at + started_at.elapsed() * SNAPSHOT_BACKOFF,
-                    lacked_space: matches!(error, ArchiveWriteError::NoSpace),
+                    lacked_space: matches!(error, WriteError::NoSpace),
                 });
                 self.series.discard_files(parts).await?;
             }
@@ -221,12 +208,9 @@ impl ArchiveWriter {
         written
     }
 
-    async fn write_snapshot_rows(&mut self, parts: &mut Vec<StagedFile>) -> Result<(), ArchiveWriteError> {
+    async fn write_snapshot_rows(&mut self, parts: &mut Vec<StagedFile>) -> Result<(), WriteError> {
         let state = Arc::clone(&self.input.state);
-        let frozen = blocking(move || state.freeze())
-            .await
-            .map_err(ArchiveWriteError::from_input)?
-            .map_err(ArchiveWriteError::from_input)?;
+        let frozen = blocking(move || state.freeze()).await?.map_err(WriteError::input)?;
         self.check_keys_not_rotated()?;
         let meta = Arc::clone(frozen.meta());
         let mut view = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
@@ -236,12 +220,10 @@ impl ArchiveWriter {
         let mut rows_left = meta.rows;
         for part in 0.. {
             let rows;
-            (rows, view) = blocking(move || (view.next_part(FILE_CONTENT_BYTES), view))
-                .await
-                .map_err(ArchiveWriteError::from_input)?;
-            let mut rows = rows.map_err(ArchiveWriteError::from_input)?;
+            (rows, view) = blocking(move || (view.next_part(FILE_CONTENT_BYTES), view)).await?;
+            let mut rows = rows.map_err(WriteError::input)?;
             for row in &mut rows {
-                if let Some(key) = patient_keys::extract_key_from_row(row).map_err(ArchiveWriteError::from_input)? {
+                if let Some(key) = patient_keys::extract_key_from_row(row).map_err(WriteError::input)? {
                     let (row_key, stripped) = &*row;
                     digest::remove_row(&mut totals.content, row_key, &key);
                     digest::add_row(&mut totals.content, row_key, stripped);
@@ -260,7 +242,7 @@ impl ArchiveWriter {
     }
 
     /// Replaces the key files with the keys that the rows currently have, so that an erased key leaves the archive.
-    async fn replace_key_files(&mut self) -> Result<(), ArchiveWriteError> {
+    async fn replace_key_files(&mut self) -> Result<(), WriteError> {
         let state = Arc::clone(&self.input.state);
         let name = file_name_up_to(FileKind::Keys, &self.input.state.meta());
         // After a power cut the rows are behind the archive until the node has applied its log again.
@@ -268,9 +250,7 @@ impl ArchiveWriter {
             return Ok(());
         }
         let is_rotated = !self.series.head().former_keys.is_empty();
-        let reading =
-            blocking(move || read_key_set(&*state, is_rotated)).await.map_err(ArchiveWriteError::from_input)?;
-        let keys = reading.map_err(ArchiveWriteError::from_input)?;
+        let keys = blocking(move || read_key_set(&*state, is_rotated)).await??;
         self.check_keys_not_rotated()?;
         let files = self.write_key_files(name, keys).await?;
         self.series.unlist_files(|name| name.kind == FileKind::Keys);
@@ -280,7 +260,7 @@ impl ArchiveWriter {
     }
 
     /// Writes the keys to files. It writes one file even if there are no keys.
-    async fn write_key_files(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<StagedFile>, ArchiveWriteError> {
+    async fn write_key_files(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<StagedFile>, WriteError> {
         let mut files = Vec::new();
         for part in 0.. {
             let some = keys.split_off(keys.len().saturating_sub(FILE_KEYS_MAX));
@@ -294,7 +274,7 @@ impl ArchiveWriter {
     }
 
     /// Archives the revocation list, which no row holds. A restored cluster must not accept the certificate that did the damage.
-    async fn write_revocation_list(&mut self, meta: &StateMeta) -> Result<(), ArchiveWriteError> {
+    async fn write_revocation_list(&mut self, meta: &StateMeta) -> Result<(), WriteError> {
         let path = self.input.revoked_file.clone();
         // Most clusters have no list, and the certificate reload already reports an unreadable one.
         let Ok(Ok(list)) = blocking(move || read_bounded(&path, REVOCATION_BYTES_MAX as u64)).await else {
@@ -302,10 +282,8 @@ impl ArchiveWriter {
         };
         let is_listed = self.series.files().keys().any(|name| name.kind == FileKind::Revoked);
         if list != self.revoked || !is_listed {
-            let file = self
-                .series
-                .write_encrypted_file(file_name_up_to(FileKind::Revoked, meta), ByteVec::from(list.clone()))
-                .await?;
+            let name = file_name_up_to(FileKind::Revoked, meta);
+            let file = self.series.write_encrypted_file(name, ByteVec::from(list.clone())).await?;
             self.series.unlist_files(|name| name.kind == FileKind::Revoked);
             self.series.add_files([file]);
             self.revoked = list;
@@ -339,18 +317,16 @@ fn file_name_up_to(kind: FileKind, meta: &StateMeta) -> FileName {
 }
 
 /// Returns the entries without patients' keys, the rows of those keys, and the latest time of any entry.
-fn split_keys_from_entries(log: &[LogEntry]) -> Result<(Vec<ArchivedEntry>, Vec<Row>, i64), ArchiveWriteError> {
+fn split_keys_from_entries(log: &[LogEntry]) -> Result<(Vec<ArchivedEntry>, Vec<Row>, i64), WriteError> {
     let mut entries = Vec::with_capacity(log.len());
     let mut keys = Vec::new();
     let mut time_ms = i64::MIN;
     for entry in log {
         let mut envelope = Vec::new();
-        if let Some(proposal) = proposal_in_payload(&entry.payload).map_err(ArchiveWriteError::from_input)? {
-            time_ms =
-                time_ms.max(codec::envelope_timestamp(&proposal).map_err(ArchiveWriteError::from_input)?.millis());
+        if let Some(proposal) = proposal_in_payload(&entry.payload).map_err(WriteError::input)? {
+            time_ms = time_ms.max(codec::envelope_timestamp(&proposal).map_err(WriteError::input)?.millis());
             let taken;
-            (envelope, taken) =
-                patient_keys::extract_keys_from_envelope(&proposal).map_err(ArchiveWriteError::from_input)?;
+            (envelope, taken) = patient_keys::extract_keys_from_envelope(&proposal).map_err(WriteError::input)?;
             keys.extend(taken);
         }
         entries.push(ArchivedEntry { term: entry.id.term, envelope });

@@ -64,24 +64,18 @@ impl Disaster<'_> {
     async fn stage_rows(&self, scenario: DrillScenario) -> Result<Vec<String>, DrillError> {
         let archiver = self.sender.archiver();
         let stage = self.stage.to_string();
-        match scenario {
-            DrillScenario::StorageFailure => {
-                let other = self.peers.first_peer_archive().await;
-                let (catalog, from) = other.ok_or(DrillError::Stopped(Phrase("drill-no-other-archive")))?;
-                self.fetch_newest_files(&catalog, &from).await?;
-                Ok(vec![stage])
-            }
-            _ => {
-                archiver.flush(FLUSH_TIME_MAX).await;
-                if let Some(head) = archiver.status().head.filter(|_| scenario == DrillScenario::Corruption) {
-                    self.stage_corrupt_snapshot(
-                        &Catalog::load(self.sender, &head.series_folder(), &head.path()).await?,
-                    )
-                    .await?;
-                }
-                Ok(vec![stage, archiver.open_location()?.to_string()])
-            }
+        if scenario == DrillScenario::StorageFailure {
+            let other = self.peers.first_peer_archive().await;
+            let (catalog, from) = other.ok_or(DrillError::Stopped(Phrase("drill-no-other-archive")))?;
+            self.fetch_newest_files(&catalog, &from).await?;
+            return Ok(vec![stage]);
         }
+        archiver.flush(FLUSH_TIME_MAX).await;
+        if let Some(head) = archiver.status().head.filter(|_| scenario == DrillScenario::Corruption) {
+            let catalog = Catalog::load(self.sender, &head.series_folder(), &head.path()).await?;
+            self.stage_corrupt_snapshot(&catalog).await?;
+        }
+        Ok(vec![stage, archiver.open_location()?.to_string()])
     }
 
     /// Copies the samples' chunks to the staging directory. The restore reports any that are missing.

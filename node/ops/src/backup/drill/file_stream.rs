@@ -1,6 +1,6 @@
 //! The call through which a backup sends the files of its disk for a trial restore. The node need not see that disk.
 
-use super::DrillError;
+use super::{DrillError, Result};
 use plantao_net::archive::{ArchiveLocation, FILE_BYTES_MAX, is_read_by_a_restore, parse_chunk_path};
 use plantao_proto::admin::v1::{RestoreOnTrialRequest, RestoreOnTrialResponse};
 use plantao_text::Phrase;
@@ -28,11 +28,7 @@ impl BackupFileStream {
     }
 
     /// Requests `chunks`, and stores all received files in `stage`. Returns the time taken by the chunks, which arrive last.
-    pub(super) async fn receive_files(
-        mut self,
-        stage: &ArchiveLocation,
-        chunks: Vec<[u8; 32]>,
-    ) -> Result<Duration, DrillError> {
+    pub(super) async fn receive_files(mut self, stage: &ArchiveLocation, chunks: Vec<[u8; 32]>) -> Result<Duration> {
         let chunk_ids = chunks.iter().map(|id| id.to_vec().into()).collect();
         self.responses.send(RestoreOnTrialResponse { number: 0, chunk_ids }).map_err(|_| STREAM_ENDED_EARLY)?;
         let mut file = Vec::new();

@@ -55,6 +55,7 @@ pub(super) fn measure_restore_per_module(
         (Module::Records, summary.counts.records, counts.records, summary.records),
         (Module::Images, summary.counts.images, counts.images, summary.images),
     ];
+    let lost_ms = |at: &ClusterTime| u64::try_from(times.started_at.millis() - at.millis()).unwrap_or(0);
     let mut measurements = Vec::new();
     for (module, restored, live, served) in modules {
         let missed = missed.get(&module);
@@ -66,7 +67,7 @@ pub(super) fn measure_restore_per_module(
             restored,
             live,
             compared: served.count,
-            rpo_ms: missed.map_or(0, |at| u64::try_from(times.started_at.millis() - at.millis()).unwrap_or(0)),
+            rpo_ms: missed.map_or(0, lost_ms),
             // A restored node starts once it has all chunks, so the agenda waits for them too.
             rto_ms: (times.rows_ms + served.after_ms).saturating_add(chunks_ms),
             is_estimated: is_sample,
@@ -79,7 +80,7 @@ pub(super) fn measure_restore_per_module(
             restored: summary.backup_files,
             live,
             compared: summary.backups.count,
-            rpo_ms: missed.map_or(0, |at| u64::try_from(times.started_at.millis() - at.millis()).unwrap_or(0)),
+            rpo_ms: missed.map_or(0, lost_ms),
             rto_ms: times.rows_ms + summary.backups.after_ms,
             is_estimated: true,
         });

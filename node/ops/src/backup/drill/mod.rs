@@ -28,6 +28,8 @@ pub use settings::DrillSettings;
 
 use plantao_text::{Phrase, Text};
 
+type Result<T, E = DrillError> = std::result::Result<T, E>;
+
 /// Why a drill has no measurements, for the operator.
 #[derive(Debug)]
 enum DrillError {

@@ -5,7 +5,7 @@ use super::measure::DrillFetchTimes;
 use super::samples::DrillSamples;
 use super::sandbox::SandboxRequest;
 use super::schedule::{DRILLS_READ_MAX, LatestDrillResults};
-use super::{BackupFileStream, DrillError, DrillSettings, measure, sandbox};
+use super::{BackupFileStream, DrillError, DrillSettings, Result, measure, sandbox};
 use crate::backup::archive::{ArchivePeers, ArchiveSender, ArchiveState};
 use plantao_net::archive::ArchiveLocation;
 use plantao_net::time::millis;
@@ -30,6 +30,8 @@ use tokio::process::Child;
 use tokio::sync::{Mutex, Notify};
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
+
+type Measures = Vec<DrillMeasurement>;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// Interval between checks of free disk space and memory. A fast disk can fill the margin above the reserve in about a second.
@@ -84,19 +86,11 @@ impl Drills {
         node: Actor,
     ) -> Self {
         let DrillOptions { settings, data_dir, free_bytes_min } = options.into();
-        Self {
-            shared: Arc::new(DrillsShared {
-                images,
-                sender,
-                peers,
-                node,
-                settings,
-                data: DataDir::new(&data_dir),
-                free_bytes_min,
-                current: Mutex::default(),
-                wake: Notify::new(),
-            }),
-        }
+        let data = DataDir::new(&data_dir);
+        let current = Mutex::default();
+        let wake = Notify::new();
+        let shared = DrillsShared { images, sender, peers, node, settings, data, free_bytes_min, current, wake };
+        Self { shared: Arc::new(shared) }
     }
 
     fn requests(&self) -> &Requests {
@@ -110,7 +104,7 @@ impl Drills {
     pub async fn start_drill(&self, actor: Actor, scenario: DrillScenario, copy: Option<String>) -> Result<u32, Error> {
         self.check_unsealed()?;
         let copy = if scenario.reads_a_backup() { Some(self.choose_reachable_copy(copy).await?) } else { None };
-        self.propose_drill(actor, scenario, copy.map(BackupSource::Location)).await
+        self.begin(actor, scenario, copy.map(BackupSource::Location)).await
     }
 
     /// Begins the trial restore of a backup whose files arrive through the stream.
@@ -119,27 +113,18 @@ impl Drills {
     /// This node has no root key, or the rules reject the drill.
     pub async fn start_trial_restore(&self, actor: Actor, file_stream: BackupFileStream) -> Result<(), Error> {
         self.check_unsealed()?;
-        self.propose_drill(actor, DrillScenario::Ransomware, Some(BackupSource::Streamed(Box::new(file_stream))))
-            .await
-            .map(drop)
+        let backup = BackupSource::Streamed(Box::new(file_stream));
+        self.begin(actor, DrillScenario::Ransomware, Some(backup)).await.map(drop)
     }
 
     fn check_unsealed(&self) -> Result<(), Error> {
         if self.requests().keyring().is_sealed() { Err(Error::Sealed) } else { Ok(()) }
     }
 
-    async fn propose_drill(
-        &self,
-        actor: Actor,
-        scenario: DrillScenario,
-        backup: Option<BackupSource>,
-    ) -> Result<u32, Error> {
+    async fn begin(&self, actor: Actor, scenario: DrillScenario, backup: Option<BackupSource>) -> Result<u32, Error> {
         let mut current = self.shared.current.lock().await;
-        let number = self
-            .requests()
-            .propose_once(actor, Command::BeginDrill(BeginDrill { scenario }))
-            .await?
-            .confirmed_version()?;
+        let command = Command::BeginDrill(BeginDrill { scenario });
+        let number = self.requests().propose_once(actor, command).await?.confirmed_version()?;
         if let Some(BackupSource::Streamed(file_stream)) = &backup {
             file_stream.send_drill_number(number);
         }
@@ -155,16 +140,11 @@ impl Drills {
         let copy =
             requested_copy.or_else(|| self.shared.settings.copy.clone()).or(attached).ok_or(Error::NoBackupCopy)?;
         let name = copy.clone();
-        let place = blocking(move || ArchiveLocation::open(&name))
-            .await
-            .ok()
-            .and_then(Result::ok)
-            .ok_or(Error::NoBackupCopy)?;
-        if place.list("archive").await.is_ok_and(|files| !files.is_empty()) {
-            Ok(copy)
-        } else {
-            Err(Error::NoBackupCopy)
-        }
+        let Ok(Ok(place)) = blocking(move || ArchiveLocation::open(&name)).await else {
+            return Err(Error::NoBackupCopy);
+        };
+        let has_archive = place.list("archive").await.is_ok_and(|files| !files.is_empty());
+        has_archive.then_some(copy).ok_or(Error::NoBackupCopy)
     }
 
     /// Runs the drill task until the node stops.
@@ -222,7 +202,7 @@ impl Drills {
     }
 
     /// Runs a drill until it ends or the server runs short of disk space or memory, and then removes the sandbox.
-    async fn run_within_limits(&self, current: RunningDrill) -> Result<Vec<DrillMeasurement>, DrillError> {
+    async fn run_within_limits(&self, current: RunningDrill) -> Result<Measures> {
         let mut child = None;
         let measures = tokio::select! {
             measures = self.restore_in_sandbox(current, &mut child) => measures,
@@ -237,11 +217,7 @@ impl Drills {
         measures
     }
 
-    async fn restore_in_sandbox(
-        &self,
-        current: RunningDrill,
-        child: &mut Option<Child>,
-    ) -> Result<Vec<DrillMeasurement>, DrillError> {
+    async fn restore_in_sandbox(&self, current: RunningDrill, child: &mut Option<Child>) -> Result<Measures> {
         let requests = self.requests().clone();
         let scenario = current.scenario;
         let directory = self.shared.data.drill_dir();
@@ -258,36 +234,30 @@ impl Drills {
             };
             let plain = RowDecryptor::new(requests.keyring(), requests.state())?;
             create_dir_durably(&stage)?;
-            Ok::<_, DrillError>((
-                DrillSamples::draw_random(&plain, started_at, is_reachable, &SystemEntropy)?,
-                ArchiveLocation::open_private(&stage)?,
-            ))
+            let samples = DrillSamples::draw_random(&plain, started_at, is_reachable, &SystemEntropy)?;
+            Ok::<_, DrillError>((samples, ArchiveLocation::open_private(&stage)?))
         });
         let ((samples, chunks), stage) = preparing.await??;
 
         let disaster = Disaster { sender: &self.shared.sender, peers: &self.shared.peers, stage };
         let started = Instant::now();
-        let is_streamed = matches!(current.backup, Some(BackupSource::Streamed(_)));
+        let is_handed_over = matches!(current.backup, Some(BackupSource::Streamed(_)));
         let (places, chunks_time) = disaster.stage_surviving_files(scenario, current.backup, &chunks).await?;
-        let watch = DrillFetchTimes {
-            started_at,
-            rows_ms: millis(started.elapsed() - chunks_time),
-            chunks_ms: millis(chunks_time),
-        };
-        let has_all_images = scenario.reads_a_backup();
-        let undoes_a_day = scenario == DrillScenario::Deletion;
+        let rows_ms = millis(started.elapsed() - chunks_time);
+        let watch = DrillFetchTimes { started_at, rows_ms, chunks_ms: millis(chunks_time) };
+
         let erased =
             rows::erasure_list(requests.state())?.iter().map(|(key, at)| (*key.as_bytes(), at.millis())).collect();
-        let is_rotated = !rows::cluster_signing_keys(requests.state())?.is_empty();
+
         let request = SandboxRequest {
             directory,
             places,
             samples,
-            has_all_images,
-            is_handed_over: is_streamed,
-            undoes_a_day,
+            has_all_images: scenario.reads_a_backup(),
+            is_handed_over,
+            undoes_a_day: scenario == DrillScenario::Deletion,
             erased,
-            is_rotated,
+            is_rotated: !rows::cluster_signing_keys(requests.state())?.is_empty(),
         };
         let restored = sandbox::run_sandbox(&request, requests.keyring(), child).await?;
         if scenario == DrillScenario::Corruption && restored.damaged_files == 0 {
@@ -324,7 +294,7 @@ impl Drills {
     }
 
     /// Records the drill's result in the Raft log, and retries until the entry is committed.
-    async fn record_result(&self, number: u32, measures: Result<Vec<DrillMeasurement>, DrillError>) {
+    async fn record_result(&self, number: u32, measures: Result<Measures>) {
         let (rpo_goal_ms, rto_goal_ms) = (millis(self.shared.settings.rpo_goal), millis(self.shared.settings.rto_goal));
         let meets_goals = |one: &DrillMeasurement| one.rpo_ms <= rpo_goal_ms && one.rto_ms <= rto_goal_ms;
         let (verdict, why, measures) = match measures {

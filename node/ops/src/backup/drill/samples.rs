@@ -73,17 +73,14 @@ impl DrillSamples {
                 && images::file_read_rejection(view, &row, now)?.is_none()
                 && let Some(image) = none_if_erased(plain.decrypt_image_metadata(ImageId::from_bytes(id), &row))?
             {
-                samples.images.push(SampledVersion {
-                    id,
-                    version: 1,
-                    sha256: image.sha256.try_into().map_err(|_| Error::Damaged)?,
-                });
+                let sha256 = image.sha256.try_into().map_err(|_| Error::Damaged)?;
+                samples.images.push(SampledVersion { id, version: 1, sha256 });
                 chunks.extend(of_image);
                 bytes += row.bytes;
             }
         }
         for computer in computers::rows::computers(view)? {
-            for file in sample_backup_files(view, &computer, entropy)? {
+            for file in sample_files(view, &computer, entropy)? {
                 let of_file = chunks_of_upload(view, file.upload)?;
                 if of_file.iter().all(&is_reachable) {
                     samples.backups.push(SampledBackupFile { computer: computer.name.clone(), number: file.number });
@@ -97,18 +94,13 @@ impl DrillSamples {
 
 /// Picks the oldest file of a repository, which every copy of the archive has, and a random file. A file that has not left its
 /// unit yet is not sampled, because `computer list` reports such files.
-fn sample_backup_files(
-    view: &dyn View,
-    computer: &ComputerRow,
-    entropy: &dyn Entropy,
-) -> Result<Vec<FileArrival>, ViewFault> {
+fn sample_files(view: &dyn View, computer: &ComputerRow, entropy: &dyn Entropy) -> Result<Vec<FileArrival>, ViewFault> {
     let waiting = computers::files_awaiting_copy(view, &images::ChunkHolders::read(view)?, computer.id, 1)?;
     let end = waiting.first().map_or(computer.next_number, |first| first.number);
     let mut files = Vec::new();
     for from in [0, u64::from_be_bytes(random(entropy)) % end.max(1)] {
-        files.extend(
-            computers::rows::file_arrivals(view, computer.id, from, 1)?.into_iter().filter(|file| file.number < end),
-        );
+        let arrivals = computers::rows::file_arrivals(view, computer.id, from, 1)?;
+        files.extend(arrivals.into_iter().filter(|file| file.number < end));
     }
     files.dedup();
     Ok(files)

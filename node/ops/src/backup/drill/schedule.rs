@@ -31,12 +31,9 @@ impl LatestDrillResults {
         let mut ours = drills.iter().filter(|drill| drill.scenario == scenario);
         let ended = ours.clone().filter_map(|drill| drill.end.as_ref().map(|(_, result)| (drill, result.verdict)));
         let mut ended = ended.filter(|(_, verdict)| *verdict != DrillVerdict::Stopped);
+        let last = ended.clone().next();
         Self {
-            failed: ended
-                .clone()
-                .next()
-                .filter(|(_, verdict)| *verdict == DrillVerdict::Failed)
-                .map(|(drill, _)| drill.number),
+            failed: last.filter(|(_, verdict)| *verdict == DrillVerdict::Failed).map(|(drill, _)| drill.number),
             restored_at: ended.find(|(_, verdict)| *verdict != DrillVerdict::Failed).map(|(drill, _)| drill.started_at),
             tried_at: ours.next().map(|drill| drill.started_at),
         }

@@ -31,11 +31,12 @@ pub(super) struct ChallengeResult {
     pub(super) unanswered: u32,
 }
 
+type ProofsByChunk = BTreeMap<ChunkId, ExpectedProof>;
 type AnswersByChunk = BTreeMap<ChunkId, BTreeMap<NodeId, PossessionAnswer>>;
 
 /// Challenges each node for its chunks. `on_progress` receives the number of answers so far.
 pub(super) async fn challenge_holders(
-    holder_client: &Arc<dyn ChunkHolderClient>,
+    client: &Arc<dyn ChunkHolderClient>,
     nonce: [u8; 32],
     chunks_by_node: BTreeMap<NodeId, Vec<ChunkId>>,
     on_progress: &(dyn Fn(u64) + Send + Sync),
@@ -44,11 +45,11 @@ pub(super) async fn challenge_holders(
     let (sender, mut heard) = mpsc::channel(HOLDERS_AT_ONCE);
     let mut asking = JoinSet::new();
     for (node, ids) in chunks_by_node {
-        let (holder_client, permits, sender) = (Arc::clone(holder_client), Arc::clone(&permits), sender.clone());
+        let (client, permits, sender) = (Arc::clone(client), Arc::clone(&permits), sender.clone());
         asking.spawn(async move {
             let _permit = permits.acquire().await;
             for batch in ids.chunks(CHALLENGE_CHUNKS_MAX) {
-                let answers = holder_client.challenge_possession(node, &nonce, batch).await;
+                let answers = client.challenge_possession(node, &nonce, batch).await;
                 let answers = answers.unwrap_or_else(|_| vec![PossessionAnswer::ReadFailed; batch.len()]);
                 let both: Vec<_> = batch.iter().copied().zip(answers).collect();
                 if sender.send((node, both)).await.is_err() {
@@ -67,13 +68,13 @@ pub(super) async fn challenge_holders(
         }
         on_progress(count);
     }
-    let reference_proofs = reference_proofs(holder_client, nonce, &answers).await;
-    judge_possession_answers(&answers, &reference_proofs)
+    let reference_proofs = reference_proofs(client, nonce, &answers).await;
+    judge_answers(&answers, &reference_proofs)
 }
 
 /// The correct proof for a chunk, if it could be established.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum ExpectedPossessionProof {
+enum ExpectedProof {
     Proof([u8; 32]),
     /// No node that claims the chunk could return its bytes.
     NoBytes,
@@ -83,26 +84,26 @@ enum ExpectedPossessionProof {
 
 /// Determines the correct proof of each chunk.
 async fn reference_proofs(
-    holder_client: &Arc<dyn ChunkHolderClient>,
+    client: &Arc<dyn ChunkHolderClient>,
     nonce: [u8; 32],
     answers: &AnswersByChunk,
-) -> BTreeMap<ChunkId, ExpectedPossessionProof> {
+) -> ProofsByChunk {
     let mut reference_proofs = BTreeMap::new();
     let permits = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
     let mut fetching = JoinSet::new();
     for (id, of) in answers {
         if let Some(agreed_proof) = agreed_possession_proof(of) {
-            reference_proofs.insert(*id, ExpectedPossessionProof::Proof(agreed_proof));
+            reference_proofs.insert(*id, ExpectedProof::Proof(agreed_proof));
             continue;
         }
         let claims = of.iter().filter(|(_, possession)| matches!(possession, PossessionAnswer::Proof(_)));
         let claims: Vec<NodeId> = claims.map(|(node, _)| *node).collect();
         let id = *id;
-        let holder_client = Arc::clone(holder_client);
+        let client = Arc::clone(client);
         let permits = Arc::clone(&permits);
         fetching.spawn(async move {
             let _permit = permits.acquire().await;
-            (id, fetch_and_compute_proof(&*holder_client, &nonce, id, &claims).await)
+            (id, fetch_proof(&*client, &nonce, id, &claims).await)
         });
     }
     while let Some(proof_from_bytes) = fetching.join_next().await {
@@ -122,47 +123,38 @@ fn agreed_possession_proof(answers: &BTreeMap<NodeId, PossessionAnswer>) -> Opti
 }
 
 /// Fetches the chunk from any node that claims it, and computes the proof from its bytes.
-async fn fetch_and_compute_proof(
-    holder_client: &dyn ChunkHolderClient,
+async fn fetch_proof(
+    client: &dyn ChunkHolderClient,
     nonce: &[u8; 32],
     id: ChunkId,
     claims: &[NodeId],
-) -> ExpectedPossessionProof {
-    let mut reference = ExpectedPossessionProof::NoBytes;
+) -> ExpectedProof {
+    let mut reference = ExpectedProof::NoBytes;
     for node in claims {
-        match holder_client.fetch_chunk(*node, id).await {
-            Ok(bytes) => return ExpectedPossessionProof::Proof(possession_proof(nonce, &id, &bytes)),
+        match client.fetch_chunk(*node, id).await {
+            Ok(bytes) => return ExpectedProof::Proof(possession_proof(nonce, &id, &bytes)),
             Err(
                 PeerError::Unreachable { .. }
                 | PeerError::Refused { refusal: ChunkRefusal::Busy | ChunkRefusal::CheckFailed, .. },
-            ) => reference = ExpectedPossessionProof::Unknown,
+            ) => reference = ExpectedProof::Unknown,
             Err(_) => {}
         }
     }
     reference
 }
 
-fn judge_possession_answers(
-    answers: &AnswersByChunk,
-    reference_proofs: &BTreeMap<ChunkId, ExpectedPossessionProof>,
-) -> BTreeMap<NodeId, ChallengeResult> {
+fn judge_answers(answers: &AnswersByChunk, proofs: &ProofsByChunk) -> BTreeMap<NodeId, ChallengeResult> {
     let mut judged: BTreeMap<NodeId, ChallengeResult> = BTreeMap::new();
     for (id, of) in answers {
-        let reference = reference_proofs.get(id).copied().unwrap_or(ExpectedPossessionProof::Unknown);
+        let reference = proofs.get(id).copied().unwrap_or(ExpectedProof::Unknown);
         for (node, possession) in of {
             let tally = judged.entry(*node).or_default();
             tally.challenged_count += 1;
             match (possession, reference) {
-                (PossessionAnswer::Proof(proof), ExpectedPossessionProof::Proof(reference)) if *proof == reference => {
-                    tally.proved += 1
-                }
-                (PossessionAnswer::Proof(_), ExpectedPossessionProof::Proof(_) | ExpectedPossessionProof::NoBytes) => {
-                    tally.refuted.insert(*id);
-                }
                 (PossessionAnswer::None, _) => drop(tally.missing.insert(*id)),
-                (PossessionAnswer::ReadFailed, _) | (PossessionAnswer::Proof(_), ExpectedPossessionProof::Unknown) => {
-                    tally.unanswered += 1
-                }
+                (PossessionAnswer::ReadFailed, _) | (_, ExpectedProof::Unknown) => tally.unanswered += 1,
+                (PossessionAnswer::Proof(proof), _) if reference == ExpectedProof::Proof(*proof) => tally.proved += 1,
+                (PossessionAnswer::Proof(_), _) => drop(tally.refuted.insert(*id)),
             }
         }
     }

@@ -5,6 +5,7 @@ use super::evidence::StateComparison;
 use super::prover::{KnownNodes, ProveError, Prover, agreeing_state_locations};
 use super::report::HolderResponseKind;
 use super::safety::{CopyCounts, CopyLocation, ProofVerdict};
+use plantao_node_base::work::blocking;
 use plantao_node_clinic::images::PeerError;
 use plantao_node_clinic::images::chunks::convert::{ChunkInventory, ChunkRefusal, HAVE_MAX};
 use plantao_node_rules::base::view::Order;
@@ -126,7 +127,7 @@ async fn query_holder(
     holder_client: &dyn ChunkHolderClient,
     registered: Option<StoreIncarnation>,
     node: NodeId,
-    ids: Vec<ChunkId>,
+    ids: BTreeSet<ChunkId>,
 ) -> HolderChunkReport {
     let nothing = |answer| HolderChunkReport { answer, held: None, present: BTreeSet::new() };
     let held = match holder_client.holdings_summary(node).await {
@@ -138,7 +139,7 @@ async fn query_holder(
         return nothing(HolderResponseKind::NoStore);
     }
     let mut present = BTreeSet::new();
-    for batch in ids.chunks(HAVE_MAX) {
+    for batch in Vec::from_iter(ids).chunks(HAVE_MAX) {
         let Ok(answers) = holder_client.stored_chunk_sizes(node, batch).await else {
             return nothing(HolderResponseKind::Silent);
         };
@@ -148,50 +149,43 @@ async fn query_holder(
 }
 
 impl Prover {
-    /// Lists the copies of some objects.
+    /// Lists the copies of some objects. Asks the holders of the objects.
     ///
     /// # Errors
     /// As [`Self::prove`].
     pub async fn list_copies(&self, query: CopiesQuery) -> Result<CopiesPage, ProveError> {
-        collect_copies(self, query).await
-    }
-}
-
-/// Asks the holders of the objects.
-async fn collect_copies(prover: &Prover, query: CopiesQuery) -> Result<CopiesPage, ProveError> {
-    let members = prover.evidence.members();
-    let (state, all) = (Arc::clone(&prover.image_prover.state), members.clone());
-    let look = move || {
-        let applied_index = state.meta().applied.map_or(0, |entry| entry.index);
-        Ok::<_, ViewFault>((applied_index, KnownNodes::read(&*state, &all)?, find_images(&*state, query)?))
-    };
-    let looked = plantao_node_base::work::blocking(look).await.map_err(|_| ProveError::Interrupted)?;
-    let (applied_index, facts, (wanted, next)) = looked?;
-    // The state evidence is needed for the state's own copies, and also for the disks that nodes declare.
-    let states = prover.evidence.compare_states(&members).await;
-    if query == CopiesQuery::State {
-        return Ok(CopiesPage { applied_index, objects: vec![state_copies(&facts, &states)], next: None });
-    }
-    let mut asked: BTreeMap<NodeId, BTreeSet<ChunkId>> = BTreeMap::new();
-    for image in &wanted {
-        for node in &image.placement {
-            asked.entry(*node).or_default().extend(&image.chunks);
+        let members = self.evidence.members();
+        let (state, all) = (Arc::clone(&self.image_prover.state), members.clone());
+        let look = move || {
+            let applied_index = state.meta().applied.map_or(0, |entry| entry.index);
+            Ok::<_, ViewFault>((applied_index, KnownNodes::read(&*state, &all)?, find_images(&*state, query)?))
+        };
+        let (applied_index, facts, (wanted, next)) = blocking(look).await.map_err(|_| ProveError::Interrupted)??;
+        // The state evidence is needed for the state's own copies, and also for the disks that nodes declare.
+        let states = self.evidence.compare_states(&members).await;
+        if query == CopiesQuery::State {
+            return Ok(CopiesPage { applied_index, objects: vec![state_copies(&facts, &states)], next: None });
         }
+        let mut asked: BTreeMap<NodeId, BTreeSet<ChunkId>> = BTreeMap::new();
+        for image in &wanted {
+            for node in &image.placement {
+                asked.entry(*node).or_default().extend(&image.chunks);
+            }
+        }
+        let mut asking = JoinSet::new();
+        for (node, ids) in asked {
+            let registered =
+                facts.nodes.get(&node).and_then(|known| known.store.as_ref()).map(|store| store.incarnation);
+            let holder_client = Arc::clone(&self.image_prover.holder_client);
+            asking.spawn(async move { (node, query_holder(&*holder_client, registered, node, ids).await) });
+        }
+        let mut reports = BTreeMap::new();
+        while let Some(answer) = asking.join_next().await {
+            reports.extend(answer.ok());
+        }
+        let objects = wanted.iter().map(|image| image_copies(&facts, &states, &reports, image)).collect();
+        Ok(CopiesPage { applied_index, objects, next })
     }
-    let mut asking = JoinSet::new();
-    for (node, ids) in asked {
-        let registered = facts.nodes.get(&node).and_then(|known| known.store.as_ref()).map(|store| store.incarnation);
-        let holder_client = Arc::clone(&prover.image_prover.holder_client);
-        asking.spawn(async move {
-            (node, query_holder(&*holder_client, registered, node, ids.into_iter().collect()).await)
-        });
-    }
-    let mut reports = BTreeMap::new();
-    while let Some(answer) = asking.join_next().await {
-        reports.extend(answer.ok());
-    }
-    let objects = wanted.iter().map(|image| image_copies(&facts, &states, &reports, image)).collect();
-    Ok(CopiesPage { applied_index, objects, next })
 }
 
 fn image_copies(
@@ -257,12 +251,6 @@ fn judge_object_copies(
     let errors = u32::try_from(copies.len() - places.len()).unwrap_or(u32::MAX);
     let safety = CopyCounts::declared(places.iter().copied());
     let detected = CopyCounts::detected(places.iter().copied());
-    ObjectCopies {
-        image,
-        bytes,
-        safety,
-        errors,
-        verdict: ProofVerdict::from_counts(detected, safety, errors.into()),
-        copies,
-    }
+    let verdict = ProofVerdict::from_counts(detected, safety, errors.into());
+    ObjectCopies { image, bytes, safety, errors, verdict, copies }
 }

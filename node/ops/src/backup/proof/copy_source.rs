@@ -7,70 +7,60 @@ use plantao_node_clinic::images::{ChunkPeers, LocalChunks, PeerError};
 use plantao_node_rules::{ChunkId, NodeId};
 use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX, PossessionAnswer};
 
+type Reply<T> = Result<T, PeerError>;
+
 /// The queries that a proof sends to nodes. [`ClusterChunkHolders`] asks the real nodes; tests use a source that lies.
 #[tonic::async_trait]
 pub trait ChunkHolderClient: Send + Sync {
     /// Returns the node's summary of the chunks that it holds.
-    async fn holdings_summary(&self, node: NodeId) -> Result<ChunkInventory, PeerError>;
+    async fn holdings_summary(&self, node: NodeId) -> Reply<ChunkInventory>;
     /// Returns a page of one partition's chunks, in id order after `after`. The page is empty at the end.
-    async fn list_chunks(
-        &self,
-        node: NodeId,
-        partition: u8,
-        after: Option<ChunkId>,
-    ) -> Result<Vec<ListedChunk>, PeerError>;
+    async fn list_chunks(&self, node: NodeId, partition: u8, after: Option<ChunkId>) -> Reply<Vec<ListedChunk>>;
     /// Returns the node's proofs that it has these chunks. Takes at most [`CHALLENGE_CHUNKS_MAX`] ids.
     async fn challenge_possession(
         &self,
         node: NodeId,
         nonce: &[u8; 32],
         ids: &[ChunkId],
-    ) -> Result<Vec<PossessionAnswer>, PeerError>;
+    ) -> Reply<Vec<PossessionAnswer>>;
     /// Returns a chunk's bytes, verified against its id.
-    async fn fetch_chunk(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError>;
+    async fn fetch_chunk(&self, node: NodeId, id: ChunkId) -> Reply<Bytes>;
     /// Returns the stored size that the node reports for each chunk.
-    async fn stored_chunk_sizes(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError>;
+    async fn stored_chunk_sizes(&self, node: NodeId, ids: &[ChunkId]) -> Reply<Vec<Option<u32>>>;
 }
 
 /// Queries the local directory and the other nodes of the cluster. Cheap to clone.
 #[derive(Clone)]
 pub struct ClusterChunkHolders {
-    local_chunks: LocalChunks,
+    local: LocalChunks,
     peers: ChunkPeers,
     clock: SharedClock,
 }
 
 impl ClusterChunkHolders {
-    pub fn new(local_chunks: LocalChunks, peers: ChunkPeers, clock: SharedClock) -> Self {
-        Self { local_chunks, peers, clock }
+    pub fn new(local: LocalChunks, peers: ChunkPeers, clock: SharedClock) -> Self {
+        Self { local, peers, clock }
     }
 
     fn no_store_error(&self) -> PeerError {
-        PeerError::Refused { node: self.local_chunks.node(), refusal: ChunkRefusal::NoStore }
+        PeerError::Refused { node: self.local.node(), refusal: ChunkRefusal::NoStore }
     }
 }
 
 #[tonic::async_trait]
 impl ChunkHolderClient for ClusterChunkHolders {
-    async fn holdings_summary(&self, node: NodeId) -> Result<ChunkInventory, PeerError> {
-        if node != self.local_chunks.node() {
+    async fn holdings_summary(&self, node: NodeId) -> Reply<ChunkInventory> {
+        if node != self.local.node() {
             return self.peers.fetch_inventory(node).await;
         }
-        self.local_chunks.inventory(self.clock.now()).await.ok_or_else(|| self.no_store_error())
+        self.local.inventory(self.clock.now()).await.ok_or_else(|| self.no_store_error())
     }
 
-    async fn list_chunks(
-        &self,
-        node: NodeId,
-        partition: u8,
-        after: Option<ChunkId>,
-    ) -> Result<Vec<ListedChunk>, PeerError> {
-        if node != self.local_chunks.node() {
+    async fn list_chunks(&self, node: NodeId, partition: u8, after: Option<ChunkId>) -> Reply<Vec<ListedChunk>> {
+        if node != self.local.node() {
             return self.peers.list_chunks(node, Some(partition), after, LIST_MAX).await;
         }
-        self.local_chunks
-            .list_chunks(Some(partition), after, LIST_MAX, self.clock.now())
-            .ok_or_else(|| self.no_store_error())
+        self.local.list_chunks(Some(partition), after, LIST_MAX, self.clock.now()).ok_or_else(|| self.no_store_error())
     }
 
     async fn challenge_possession(
@@ -78,31 +68,31 @@ impl ChunkHolderClient for ClusterChunkHolders {
         node: NodeId,
         nonce: &[u8; 32],
         ids: &[ChunkId],
-    ) -> Result<Vec<PossessionAnswer>, PeerError> {
-        if node != self.local_chunks.node() {
+    ) -> Reply<Vec<PossessionAnswer>> {
+        if node != self.local.node() {
             return self.peers.challenge(node, nonce, ids).await;
         }
-        let store = self.local_chunks.store().ok_or_else(|| self.no_store_error())?;
+        let store = self.local.store().ok_or_else(|| self.no_store_error())?;
         let ids = ids.get(..CHALLENGE_CHUNKS_MAX).unwrap_or(ids);
         challenge::answer_challenge(store, *nonce, ids.to_vec()).await.map_err(|_| self.no_store_error())
     }
 
-    async fn fetch_chunk(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError> {
-        if node != self.local_chunks.node() {
+    async fn fetch_chunk(&self, node: NodeId, id: ChunkId) -> Reply<Bytes> {
+        if node != self.local.node() {
             return self.peers.get(node, id).await;
         }
-        match self.local_chunks.get(id).await {
+        match self.local.get(id).await {
             Ok(Some(bytes)) => Ok(bytes),
             Ok(None) => Err(PeerError::Refused { node, refusal: ChunkRefusal::Missing }),
             Err(_) => Err(PeerError::Refused { node, refusal: ChunkRefusal::CheckFailed }),
         }
     }
 
-    async fn stored_chunk_sizes(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError> {
-        if node != self.local_chunks.node() {
+    async fn stored_chunk_sizes(&self, node: NodeId, ids: &[ChunkId]) -> Reply<Vec<Option<u32>>> {
+        if node != self.local.node() {
             return self.peers.stored_sizes(node, ids).await;
         }
-        let directory = self.local_chunks.store().ok_or_else(|| self.no_store_error())?.directory();
+        let directory = self.local.store().ok_or_else(|| self.no_store_error())?.directory();
         Ok(ids.iter().map(|id| directory.find_in_index(id).map(|held| held.bytes)).collect())
     }
 }

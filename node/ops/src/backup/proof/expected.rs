@@ -95,11 +95,7 @@ impl ExpectedCopies {
 }
 
 /// The chunks of one partition that one node should hold.
-pub(super) fn expected_chunks_in_partition(
-    view: &dyn View,
-    node: NodeId,
-    partition: u8,
-) -> Result<BTreeSet<ChunkId>, ViewFault> {
+pub(super) fn partition_chunks(view: &dyn View, node: NodeId, partition: u8) -> Result<BTreeSet<ChunkId>, ViewFault> {
     let mut scan = rows::ExpectedChunks::of_partition(node, partition);
     let mut ids = BTreeSet::new();
     while let Some(page) = scan.next_page(view, ROWS_MAX)? {

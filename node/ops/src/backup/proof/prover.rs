@@ -6,6 +6,7 @@ use super::evidence::{StateComparison, StateEvidence, StateEvidenceClient};
 use super::expected::{self, ExpectedCopies, FilePlacement};
 use super::report::{FindingCollector, FindingKind, HolderReport, HolderResponseKind, ObjectKindReport, ProofReport};
 use super::safety::CopyLocation;
+use plantao_node_base::work::blocking;
 use plantao_node_clinic::images::PeerError;
 use plantao_node_clinic::images::chunks::convert::{ChunkInventory, ChunkRefusal};
 use plantao_node_rules::cluster::NodeDescription;
@@ -94,14 +95,12 @@ impl KnownNodes {
         let member = self.nodes.get(&node);
         let store = member.and_then(|member| member.store.as_ref());
         let nowhere = DiskId::from_bytes([0; 32]);
+        let registered = store.map(|store| store.medium.clone());
         CopyLocation {
             node,
             disk: held.map(|held| held.disk).or(store.map(|store| store.disk)).unwrap_or(nowhere),
             simulated: state.is_some_and(|state| state.simulated),
-            medium: store
-                .map(|store| store.medium.clone())
-                .or(member.map(|member| member.description.medium.clone()))
-                .unwrap_or_default(),
+            medium: registered.or(member.map(|member| member.description.medium.clone())).unwrap_or_default(),
             off_site: member.is_some_and(|member| !member.description.keyed),
         }
     }
@@ -123,6 +122,9 @@ pub(super) struct ImageProver {
     pub(super) absent: BTreeSet<NodeId>,
 }
 
+type Inventories = BTreeMap<NodeId, HolderInventory>;
+type IncompleteImages = BTreeMap<ImageId, IncompleteImage>;
+
 /// A node's report on its chunks, and how it differs from what is expected.
 #[derive(Default)]
 struct HolderInventory {
@@ -133,6 +135,12 @@ struct HolderInventory {
     challenged: ChallengeResult,
     lost: u64,
     awaited: u64,
+}
+
+impl HolderInventory {
+    fn new(answer: HolderResponseKind) -> Self {
+        Self { answer: Some(answer), ..Self::default() }
+    }
 }
 
 impl Prover {
@@ -187,30 +195,18 @@ impl ImageProver {
 
         let mut findings = FindingCollector::default();
         let incomplete = self.incomplete_images(&mut inventories, &mut findings).await?;
-        let holder_reports = holder_reports(&facts, &expected, &inventories, &states, options, &mut findings);
-        let locations: BTreeMap<NodeId, CopyLocation> = holder_reports
-            .iter()
-            .filter(|holder| holder.answer == HolderResponseKind::Answered)
-            .map(|holder| (holder.location.node, holder.location.clone()))
-            .collect();
+        let holders = holder_reports(&facts, &expected, &inventories, &states, options, &mut findings);
+        let answered = holders.iter().filter(|holder| holder.answer == HolderResponseKind::Answered);
+        let locations = answered.map(|holder| (holder.location.node, holder.location.clone())).collect();
         let [images, backups] = file_reports(&expected, &incomplete, &locations);
         let mut objects = vec![images, state_copies(&facts, &states)];
         objects.extend((backups.objects > 0).then_some(backups));
-        for node in &members {
-            if !states.agreeing_nodes.contains(node) {
-                findings.add(FindingKind::State, *node, None, None);
-            }
+        for node in members.difference(&states.agreeing_nodes) {
+            findings.add(FindingKind::State, *node, None, None);
         }
-        let mut first = findings.first;
-        first.sort();
-        Ok(ProofReport {
-            applied_index,
-            linearizable,
-            holders: holder_reports,
-            objects,
-            findings: first,
-            findings_total: findings.total,
-        })
+        let FindingCollector { first: mut findings, total: findings_total } = findings;
+        findings.sort();
+        Ok(ProofReport { applied_index, linearizable, holders, objects, findings, findings_total })
     }
 
     async fn read_expected_copies(
@@ -228,7 +224,7 @@ impl ImageProver {
             let expected = ExpectedCopies::read(&*state, seed, options.challenge_chunks, &mut report_progress)?;
             Ok((facts, expected, applied_index))
         };
-        plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)?
+        blocking(read).await.map_err(|_| ProveError::Interrupted)?
     }
 
     /// Collects the report of each node that should hold chunks, and finds the expected chunks that it does not list.
@@ -237,21 +233,16 @@ impl ImageProver {
         facts: &KnownNodes,
         expected: &ExpectedCopies,
         on_progress: &impl Fn(ProofProgress),
-    ) -> Result<BTreeMap<NodeId, HolderInventory>, ProveError> {
-        let nodes: BTreeSet<NodeId> = facts
-            .nodes
-            .iter()
-            .filter(|(_, known)| known.store.is_some())
-            .map(|(node, _)| *node)
-            .chain(expected.nodes.keys().copied())
-            .collect();
+    ) -> Result<Inventories, ProveError> {
+        let with_store = facts.nodes.iter().filter(|(_, known)| known.store.is_some()).map(|(node, _)| *node);
+        let nodes = BTreeSet::from_iter(with_store.chain(expected.nodes.keys().copied()));
         let total = nodes.len() as u64;
         let mut asking = JoinSet::new();
         for node in &nodes - &self.absent {
             let holder_client = Arc::clone(&self.holder_client);
             asking.spawn(async move { (node, holder_client.holdings_summary(node).await) });
         }
-        let silent = || HolderInventory { answer: Some(HolderResponseKind::Silent), ..HolderInventory::default() };
+        let silent = || HolderInventory::new(HolderResponseKind::Silent);
         let mut inventories = BTreeMap::from_iter(nodes.intersection(&self.absent).map(|node| (*node, silent())));
         while let Some(answer) = asking.join_next().await {
             let (node, answer) = answer.map_err(|_| ProveError::Interrupted)?;
@@ -261,7 +252,7 @@ impl ImageProver {
                     self.find_missing_chunks(node, held, expected).await?
                 }
                 (Ok(_), _) | (Err(PeerError::Refused { refusal: ChunkRefusal::NoStore, .. }), _) => {
-                    HolderInventory { answer: Some(HolderResponseKind::NoStore), ..HolderInventory::default() }
+                    HolderInventory::new(HolderResponseKind::NoStore)
                 }
                 (Err(_), _) => silent(),
             };
@@ -278,24 +269,19 @@ impl ImageProver {
         held: ChunkInventory,
         expected: &ExpectedCopies,
     ) -> Result<HolderInventory, ProveError> {
-        let mut inventory =
-            HolderInventory { answer: Some(HolderResponseKind::Answered), ..HolderInventory::default() };
+        let mut inventory = HolderInventory::new(HolderResponseKind::Answered);
         if let Some(of) = expected.nodes.get(&node) {
             for (partition, (should, has)) in (0..=u8::MAX).zip(of.digests.iter().zip(&held.partitions)) {
                 if *should == has.digest {
                     continue;
                 }
                 let state = Arc::clone(&self.state);
-                let read = move || expected::expected_chunks_in_partition(&*state, node, partition);
-                let mut missing =
-                    plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)??;
+                let read = move || expected::partition_chunks(&*state, node, partition);
+                let mut missing = blocking(read).await.map_err(|_| ProveError::Interrupted)??;
                 let mut after = None;
                 while !missing.is_empty() {
                     let Ok(page) = self.holder_client.list_chunks(node, partition, after).await else {
-                        return Ok(HolderInventory {
-                            answer: Some(HolderResponseKind::Silent),
-                            ..HolderInventory::default()
-                        });
+                        return Ok(HolderInventory::new(HolderResponseKind::Silent));
                     };
                     for chunk in &page {
                         missing.remove(&chunk.id);
@@ -316,7 +302,7 @@ impl ImageProver {
     async fn challenge_and_record(
         &self,
         chunks_by_node: BTreeMap<NodeId, Vec<ChunkId>>,
-        inventories: &mut BTreeMap<NodeId, HolderInventory>,
+        inventories: &mut Inventories,
         nonce: [u8; 32],
         on_progress: &(impl Fn(ProofProgress) + Send + Sync),
     ) {
@@ -336,10 +322,10 @@ impl ImageProver {
     /// Groups the missing chunks by image and node, and records the findings for them.
     async fn incomplete_images(
         &self,
-        inventories: &mut BTreeMap<NodeId, HolderInventory>,
+        inventories: &mut Inventories,
         findings: &mut FindingCollector,
-    ) -> Result<BTreeMap<ImageId, IncompleteImage>, ProveError> {
-        let mut incomplete: BTreeMap<ImageId, IncompleteImage> = BTreeMap::new();
+    ) -> Result<IncompleteImages, ProveError> {
+        let mut incomplete: IncompleteImages = BTreeMap::new();
         for (node, one) in inventories {
             let node = *node;
             let missing = one.missing.clone();
@@ -348,18 +334,14 @@ impl ImageProver {
                 let gap_of = |id: ChunkId| expected::describe_missing_chunk(&*state, node, id).map(|gap| (id, gap));
                 missing.into_iter().map(gap_of).collect::<Result<Vec<_>, _>>()
             };
-            for (id, gap) in plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)?? {
+            for (id, gap) in blocking(read).await.map_err(|_| ProveError::Interrupted)?? {
                 let kind = if gap.lost { FindingKind::Lost } else { FindingKind::Awaited };
                 *(if gap.lost { &mut one.lost } else { &mut one.awaited }) += 1;
                 let image = gap.images.iter().find(|(_, placed, _)| !placed.is_backup).map(|(image, ..)| *image);
                 findings.add(kind, node, image, Some(id));
                 for (image, placement, bytes) in gap.images {
-                    let entry = incomplete.entry(image).or_insert_with(|| IncompleteImage {
-                        placement,
-                        bytes,
-                        without_nodes: BTreeSet::new(),
-                    });
-                    entry.without_nodes.insert(node);
+                    let first = || IncompleteImage { placement, bytes, without_nodes: BTreeSet::new() };
+                    incomplete.entry(image).or_insert_with(first).without_nodes.insert(node);
                 }
             }
             for id in &one.challenged.refuted {
@@ -378,30 +360,26 @@ struct IncompleteImage {
 }
 
 /// Returns the sample of each node that answered, without the chunks that the node does not list.
-fn chunks_to_challenge(
-    expected: &ExpectedCopies,
-    inventories: &BTreeMap<NodeId, HolderInventory>,
-) -> BTreeMap<NodeId, Vec<ChunkId>> {
+fn chunks_to_challenge(expected: &ExpectedCopies, inventories: &Inventories) -> BTreeMap<NodeId, Vec<ChunkId>> {
     let asked = inventories.iter().filter(|(_, inventories)| inventories.answer == Some(HolderResponseKind::Answered));
-    asked
-        .filter_map(|(node, inventories)| {
-            let sample = expected.nodes.get(node)?.sample.clone().into_chunks();
-            Some((*node, sample.difference(&inventories.missing).copied().collect()))
-        })
-        .collect()
+    let samples = asked.filter_map(|(node, inventories)| {
+        let sample = expected.nodes.get(node)?.sample.clone().into_chunks();
+        Some((*node, sample.difference(&inventories.missing).copied().collect()))
+    });
+    samples.collect()
 }
 
 fn holder_reports(
     facts: &KnownNodes,
     expected: &ExpectedCopies,
-    inventories: &BTreeMap<NodeId, HolderInventory>,
+    inventories: &Inventories,
     states: &StateComparison,
     options: ProofOptions,
     findings: &mut FindingCollector,
 ) -> Vec<HolderReport> {
     let mut holder_reports = Vec::new();
     for (node, known) in &facts.nodes {
-        let none = HolderInventory { answer: Some(HolderResponseKind::NoStore), ..HolderInventory::default() };
+        let none = HolderInventory::new(HolderResponseKind::NoStore);
         let inventory = inventories.get(node).unwrap_or(&none);
         let answer = inventory.answer.unwrap_or(HolderResponseKind::Silent);
         let state = states.last.get(node);
@@ -423,12 +401,12 @@ fn holder_reports(
         if check_age > options.check_age_max {
             findings.add(FindingKind::Overdue, *node, None, None);
         }
-        let description = &known.description;
+
         holder_reports.push(HolderReport {
             location: facts.copy_location(*node, held, state),
-            name: description.name.clone(),
-            site: description.site.clone(),
-            country: description.country.clone(),
+            name: known.description.name.clone(),
+            site: known.description.site.clone(),
+            country: known.description.country.clone(),
             answer,
             expected_chunks: share.map_or(0, |share| share.chunks),
             expected_bytes: share.map_or(0, |share| share.bytes),
@@ -451,7 +429,7 @@ fn holder_reports(
 /// Builds the reports for images and backup files. Complete files are counted by placement, and incomplete files one by one.
 fn file_reports(
     expected: &ExpectedCopies,
-    incomplete: &BTreeMap<ImageId, IncompleteImage>,
+    incomplete: &IncompleteImages,
     locations: &BTreeMap<NodeId, CopyLocation>,
 ) -> [ObjectKindReport; 2] {
     let mut whole = expected.placements.clone();
@@ -476,24 +454,23 @@ fn file_reports(
 /// Builds the report for the replicated state. It counts as one object, with a copy on each node whose digests agree.
 fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectKindReport {
     let mut report = ObjectKindReport::new("state");
-    let locations: Vec<CopyLocation> = agreeing_state_locations(facts, states);
+
     let rows = states.last.values().map(|state| state.rows).max().unwrap_or(1);
-    report.add(rows.max(1), 0, locations.iter());
+    report.add(rows.max(1), 0, agreeing_state_locations(facts, states).iter());
     report
 }
 
 /// Returns the disks of the nodes whose state agrees with this node's.
 pub(super) fn agreeing_state_locations(facts: &KnownNodes, states: &StateComparison) -> Vec<CopyLocation> {
     let agreeing = states.last.iter().filter(|(node, _)| states.agreeing_nodes.contains(node));
-    agreeing
-        .map(|(node, state)| CopyLocation {
-            node: *node,
-            disk: state.disk,
-            simulated: state.simulated,
-            medium: state.medium.clone(),
-            off_site: facts.nodes.get(node).is_some_and(|known| !known.description.keyed),
-        })
-        .collect()
+    let locations = agreeing.map(|(node, state)| CopyLocation {
+        node: *node,
+        disk: state.disk,
+        simulated: state.simulated,
+        medium: state.medium.clone(),
+        off_site: facts.nodes.get(node).is_some_and(|known| !known.description.keyed),
+    });
+    locations.collect()
 }
 
 #[cfg(test)]

@@ -82,7 +82,7 @@ pub struct HolderReport {
 }
 
 /// All objects of one kind.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct ObjectKindReport {
     /// `images`, `state` or `backups`.
     pub kind: &'static str,
@@ -105,33 +105,19 @@ impl ObjectKindReport {
     /// Creates a report without objects.
     pub(super) fn new(kind: &'static str) -> Self {
         let most = CopyCounts { copies: u32::MAX, media: u32::MAX, off_site: u32::MAX };
-        Self {
-            kind,
-            objects: 0,
-            bytes: 0,
-            lowest_declared: most,
-            lowest_detected: most,
-            lacking_three_copies: 0,
-            lacking_two_media: 0,
-            lacking_off_site: 0,
-        }
+        Self { kind, lowest_declared: most, lowest_detected: most, ..Self::default() }
     }
 
     /// Adds `objects` objects whose copies are on these disks.
-    pub(super) fn add<'a>(
-        &mut self,
-        objects: u64,
-        bytes: u64,
-        locations: impl Iterator<Item = &'a CopyLocation> + Clone,
-    ) {
+    pub(super) fn add<'a>(&mut self, objects: u64, bytes: u64, disks: impl Iterator<Item = &'a CopyLocation> + Clone) {
         if objects == 0 {
             return;
         }
-        let safety = CopyCounts::declared(locations.clone());
+        let safety = CopyCounts::declared(disks.clone());
         self.objects += objects;
         self.bytes += bytes;
         self.lowest_declared = self.lowest_declared.min_each(safety);
-        self.lowest_detected = self.lowest_detected.min_each(CopyCounts::detected(locations));
+        self.lowest_detected = self.lowest_detected.min_each(CopyCounts::detected(disks));
         self.lacking_three_copies += if safety.has_three_copies() { 0 } else { objects };
         self.lacking_two_media += if safety.has_two_media() { 0 } else { objects };
         self.lacking_off_site += if safety.has_off_site_copy() { 0 } else { objects };

@@ -1,6 +1,6 @@
 //! Converts an operator's request to open the gateway, and the gateway's state for `status`.
 
-use crate::gateway::{CertificateSource, FailoverProblem, FailoverReadiness, Gateway, OpenGatewayRequest};
+use crate::gateway::{CertificateSource, FailoverProblem, FailoverReadiness, Gateway, OpenRequest};
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::accepted_risk_ids;
@@ -11,7 +11,7 @@ use plantao_text::Phrase;
 const NAME_BYTES_MAX: usize = 253;
 const LABEL_BYTES_MAX: usize = 63;
 
-pub(super) fn parse_open_request(request: v1::OpenDoorRequest) -> Result<OpenGatewayRequest, Error> {
+pub(super) fn parse_open_request(request: v1::OpenDoorRequest) -> Result<OpenRequest, Error> {
     let name = request.name.trim_end_matches('.').to_ascii_lowercase();
     if !is_dns_name(&name) {
         return Err(Error::Invalid { field: "name", why: Phrase("service-needs-dns-name-such") });
@@ -42,7 +42,7 @@ pub(super) fn parse_open_request(request: v1::OpenDoorRequest) -> Result<OpenGat
     } else {
         return Err(Error::Invalid { field: "acme_directory", why: Phrase("service-must-begin-with-https") });
     };
-    Ok(OpenGatewayRequest { name, ports, source })
+    Ok(OpenRequest { name, ports, source })
 }
 
 /// The name goes into an HTTP header and a script of the web app, so only DNS characters pass. An IP address has no CAA record.
@@ -57,7 +57,7 @@ fn is_dns_name(name: &str) -> bool {
 pub(crate) fn gateway_to_wire(gateway: &Gateway) -> Result<v1::Door, Error> {
     let unit = |unit: FailoverReadiness| v1::DoorUnit {
         node_name: unit.name,
-        lack: unit.problem.map_or("", FailoverProblem::finding_case_name).to_owned(),
+        lack: unit.problem.map_or("", FailoverProblem::case_name).to_owned(),
         browsers: u32::try_from(unit.browsers).unwrap_or(u32::MAX),
     };
     let units = gateway.failover_readiness()?.into_iter().map(unit).collect();

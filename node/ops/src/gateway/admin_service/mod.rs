@@ -2,7 +2,7 @@
 
 pub(crate) mod convert;
 
-use crate::gateway::{Gateway, OpenGatewayError};
+use crate::gateway::{Gateway, OpenError};
 use crate::operator::operator_of;
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status;
@@ -35,18 +35,16 @@ impl rpc::admin::DoorService for Gateway {
     }
 }
 
-fn to_status(obstacle: OpenGatewayError) -> Status {
+fn to_status(obstacle: OpenError) -> Status {
     let (code, help) = match &obstacle {
-        OpenGatewayError::Request(error) => return error_to_status(error),
-        OpenGatewayError::NoOffSiteNode => (code::GATEWAY_NEEDS_OFF_SITE, Phrase("service-start-off-site-node")),
-        OpenGatewayError::Name(_) => (code::GATEWAY_NAME_WRONG, Phrase("service-point-name-at-off-site")),
-        OpenGatewayError::Caa(_) => (code::GATEWAY_CAA_MISSING, Phrase("service-add-record")),
-        OpenGatewayError::Dns(_) => (code::GATEWAY_CAA_MISSING, Phrase("service-check-name-servers-of-unit")),
-        OpenGatewayError::Port(..) => (code::GATEWAY_SILENT, Phrase("service-check-name-leads-to-off")),
-        OpenGatewayError::CertificateAuthority(_) => (code::PUBLIC_CA_REFUSED, Phrase("service-fix-what-ca-reports")),
-        OpenGatewayError::Certificate(_) => {
-            (code::GATEWAY_CERTIFICATE_UNFIT, Phrase("service-give-valid-chain-for-name"))
-        }
+        OpenError::Request(error) => return error_to_status(error),
+        OpenError::NoOffSiteNode => (code::GATEWAY_NEEDS_OFF_SITE, Phrase("service-start-off-site-node")),
+        OpenError::Name(_) => (code::GATEWAY_NAME_WRONG, Phrase("service-point-name-at-off-site")),
+        OpenError::Caa(_) => (code::GATEWAY_CAA_MISSING, Phrase("service-add-record")),
+        OpenError::Dns(_) => (code::GATEWAY_CAA_MISSING, Phrase("service-check-name-servers-of-unit")),
+        OpenError::Port(..) => (code::GATEWAY_SILENT, Phrase("service-check-name-leads-to-off")),
+        OpenError::CertificateAuthority(_) => (code::PUBLIC_CA_REFUSED, Phrase("service-fix-what-ca-reports")),
+        OpenError::Certificate(_) => (code::GATEWAY_CERTIFICATE_UNFIT, Phrase("service-give-valid-chain-for-name")),
     };
     refusal_with_help(Code::FailedPrecondition, &obstacle, code, help)
 }

@@ -1,6 +1,6 @@
 //! Converts the gateway's state and its browsers to public API messages.
 
-use crate::gateway::{BrowserAdmissionVerdict as Verdict, FailoverProblem, FailoverReadiness, Gateway};
+use crate::gateway::{Admission as Verdict, FailoverProblem, FailoverReadiness, Gateway};
 use plantao_messages::Lang;
 use plantao_node_clinic::grpc::convert::ApiResult;
 use plantao_node_clinic::pipeline::{Draft, Error};
@@ -129,5 +129,5 @@ fn node_name(gateway: &Gateway, node: NodeId) -> ApiResult<String> {
 }
 
 fn problem_name(problem: Option<FailoverProblem>) -> String {
-    problem.map_or("", FailoverProblem::finding_case_name).to_owned()
+    problem.map_or("", FailoverProblem::case_name).to_owned()
 }

@@ -2,7 +2,7 @@
 
 mod convert;
 
-use crate::gateway::{AdmissionRequestReason, Gateway, WebAppReport};
+use crate::gateway::{AdmissionReason, Gateway, WebAppReport};
 use crate::operator::authorize_role;
 use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::convert::outcome_to_wire;
@@ -69,9 +69,9 @@ impl rpc::public::DoorPageService for Gateway {
         // The web app took the token from an encrypted gateway pass. Even an ended session's token still identifies the person.
         let person = parse_token(&message.token).ok().map(|token| token.person);
         let reason = if message.early {
-            AdmissionRequestReason::AnswerLate { co_located: &message.beside_node_ids }
+            AdmissionReason::AnswerLate { co_located: &message.beside_node_ids }
         } else {
-            AdmissionRequestReason::Ordinary
+            AdmissionReason::Ordinary
         };
         let admission =
             self.admit_browser_in_outage(convert::parse_browser_id(&message.browser)?, person, reason).await?;

@@ -147,8 +147,8 @@ kinds! {
 
 pub(crate) fn disk_finding(fault: DiskFault, name: &str) -> Finding {
     match fault {
-        DiskFault::Full => DISK_LOW.finding_with([&name]),
-        DiskFault::Hangs => DISK_HANGS.finding_with([&name]),
-        DiskFault::Refuses => DISK_REFUSES.finding_with([&name]),
+        DiskFault::Full => DISK_LOW.with([&name]),
+        DiskFault::Hangs => DISK_HANGS.with([&name]),
+        DiskFault::Refuses => DISK_REFUSES.with([&name]),
     }
 }

@@ -48,35 +48,35 @@ pub(super) struct ClusterEvidence {
 impl ServerEvidence {
     /// Whether the node counts towards the cluster's fault tolerance.
     pub(super) fn can_store(&self) -> bool {
-        self.has_self_check_flag(SelfCheck::CanStore)
-            && !self.has_self_check_flag(SelfCheck::WouldNotStart)
+        self.reports(SelfCheck::CanStore)
+            && !self.reports(SelfCheck::WouldNotStart)
             && !self.is_slow_voter
             && self.unsteady.is_none()
     }
 
     /// Whether the node can write patient data, which only a unit with the root key can.
     pub(super) fn can_serve_patients(&self) -> bool {
-        self.is_unit && self.can_store() && self.has_self_check_flag(SelfCheck::HasRootKey)
+        self.is_unit && self.can_store() && self.reports(SelfCheck::HasRootKey)
     }
 
     pub(super) fn judge_can_save(&self, cluster: &ClusterEvidence) -> ClaimState {
         let name = &self.name;
         let Some(checks) = self.self_checks else { return self.judge_silent_server(cluster) };
         if let Some(percent) = self.verified_percent.as_ref().filter(|_| self.disk.is_none()) {
-            return Unknown(causes::MEMBER_VERIFIES.finding_with([name, percent]));
+            return Unknown(causes::MEMBER_VERIFIES.with([name, percent]));
         }
         let is_current = checks.has(SelfCheck::CanStore) && (checks.has(SelfCheck::Confirmed) || !self.is_unit);
         let faults = [
-            checks.has(SelfCheck::Unserved).then(|| LEVEL_NOT_SERVED.finding_with([&cluster.level])),
+            checks.has(SelfCheck::Unserved).then(|| LEVEL_NOT_SERVED.with([&cluster.level])),
             self.disk.map(|fault| causes::disk_finding(fault, name)),
-            checks.has(SelfCheck::LogDeleted).then(|| causes::LOG_DELETED.finding_with([])),
+            checks.has(SelfCheck::LogDeleted).then(|| causes::LOG_DELETED.finding()),
             cluster.full_disks.clone(),
-            self.is_slow_voter.then(|| causes::SLOW_DISK.finding_with([])),
-            (!is_current && !cluster.has_majority).then(|| causes::NO_MAJORITY.finding_with([])),
-            (!is_current).then(|| causes::NOT_CURRENT.finding_with([])),
-            self.is_sealed().then(|| causes::SEALED.finding_with([])),
-            checks.has(SelfCheck::RefusesImages).then(|| causes::REFUSES_IMAGES.finding_with([])),
-            checks.has(SelfCheck::WouldNotStart).then(|| causes::WOULD_NOT_START.finding_with([])),
+            self.is_slow_voter.then(|| causes::SLOW_DISK.finding()),
+            (!is_current && !cluster.has_majority).then(|| causes::NO_MAJORITY.finding()),
+            (!is_current).then(|| causes::NOT_CURRENT.finding()),
+            self.is_sealed().then(|| causes::SEALED.finding()),
+            checks.has(SelfCheck::RefusesImages).then(|| causes::REFUSES_IMAGES.finding()),
+            checks.has(SelfCheck::WouldNotStart).then(|| causes::WOULD_NOT_START.finding()),
             self.unsteady.clone(),
         ];
         faults.into_iter().flatten().next().map_or(ClaimState::from_evidence(Claim::Saves, checks.age), Fails)
@@ -84,43 +84,37 @@ impl ServerEvidence {
 
     /// Whether the node is a unit that reports that it lacks the root key.
     pub(super) fn is_sealed(&self) -> bool {
-        self.is_unit
-            && self.has_self_check_flag(SelfCheck::SelfChecked)
-            && !self.has_self_check_flag(SelfCheck::HasRootKey)
+        self.is_unit && self.reports(SelfCheck::SelfChecked) && !self.reports(SelfCheck::HasRootKey)
     }
 
     fn judge_silent_server(&self, cluster: &ClusterEvidence) -> ClaimState {
         let name = &self.name;
         match &self.failure {
-            Some(why) => Fails(causes::CANNOT_RUN.finding_with([name, why])),
-            None if self.has_temporary_relay => {
-                Fails(causes::HUB_STOOD_IN.finding_with([name, &self.is_unit, &cluster.spare]))
-            }
-            None if cluster.has_majority => {
-                Fails(causes::MEMBER_SILENT.finding_with([name, &self.is_unit, &cluster.spare]))
-            }
-            None => Unknown(causes::MEMBER_UNHEARD.finding_with([name])),
+            Some(why) => Fails(causes::CANNOT_RUN.with([name, why])),
+            None if self.has_temporary_relay => Fails(causes::HUB_STOOD_IN.with([name, &self.is_unit, &cluster.spare])),
+            None if cluster.has_majority => Fails(causes::MEMBER_SILENT.with([name, &self.is_unit, &cluster.spare])),
+            None => Unknown(causes::MEMBER_UNHEARD.with([name])),
         }
     }
 
     pub(super) fn judge_reachability(&self) -> ClaimState {
         match self.completed_self_checks() {
-            Some(checks) if !checks.has(SelfCheck::ExpectsWebApp) => Fails(causes::NO_PAGE.finding_with([])),
-            Some(checks) if checks.has(SelfCheck::WebAppFails) => Fails(causes::PAGE_FAULT.finding_with([])),
+            Some(checks) if !checks.has(SelfCheck::ExpectsWebApp) => Fails(causes::NO_PAGE.finding()),
+            Some(checks) if checks.has(SelfCheck::WebAppFails) => Fails(causes::PAGE_FAULT.finding()),
             Some(checks) if checks.has(SelfCheck::WebAppsReached) => {
                 ClaimState::from_evidence(Claim::Reached, checks.age)
             }
-            Some(checks) if checks.has(SelfCheck::WebAppUnchecked) => Unknown(causes::PAGE_UNCHECKED.finding_with([])),
+            Some(checks) if checks.has(SelfCheck::WebAppUnchecked) => Unknown(causes::PAGE_UNCHECKED.finding()),
             _ => ClaimState::without_evidence(),
         }
     }
 
     pub(super) fn judge_can_send_mail(&self, cluster: &ClusterEvidence) -> ClaimState {
         match self.completed_self_checks() {
-            _ if !cluster.has_mail => Fails(causes::NO_MAIL.finding_with([])),
-            _ if cluster.has_stuck_mail => Fails(causes::MAIL_FAILS.finding_with([])),
-            Some(checks) if checks.has(SelfCheck::MailFails) => Fails(causes::MAIL_FAILS.finding_with([])),
-            Some(checks) if checks.has(SelfCheck::MailRetried) => Unknown(causes::MAIL_RETRIED.finding_with([])),
+            _ if !cluster.has_mail => Fails(causes::NO_MAIL.finding()),
+            _ if cluster.has_stuck_mail => Fails(causes::MAIL_FAILS.finding()),
+            Some(checks) if checks.has(SelfCheck::MailFails) => Fails(causes::MAIL_FAILS.finding()),
+            Some(checks) if checks.has(SelfCheck::MailRetried) => Unknown(causes::MAIL_RETRIED.finding()),
             Some(checks) if checks.has(SelfCheck::MailAccepted) => {
                 ClaimState::from_evidence(Claim::Mail, checks.mail_accepted_age(cluster.now_ms))
             }
@@ -128,7 +122,7 @@ impl ServerEvidence {
         }
     }
 
-    pub(super) fn has_self_check_flag(&self, check: SelfCheck) -> bool {
+    pub(super) fn reports(&self, check: SelfCheck) -> bool {
         self.self_checks.is_some_and(|checks| checks.has(check))
     }
 
@@ -139,23 +133,20 @@ impl ServerEvidence {
 
 pub(super) fn judge_failover(unit: &FailoverReadiness) -> ClaimState {
     match unit.problem {
-        None => unit
-            .evidence_age
-            .map_or_else(ClaimState::without_evidence, |age| ClaimState::from_evidence(Claim::GoesOn, age)),
+        None if let Some(age) = unit.evidence_age => ClaimState::from_evidence(Claim::GoesOn, age),
+        None => ClaimState::without_evidence(),
         Some(lack @ (FailoverProblem::Gateway | FailoverProblem::SecondUnit)) => {
-            Fails(causes::NO_DOOR.finding_with([&lack.finding_case_name()]))
+            Fails(causes::NO_DOOR.with([&lack.case_name()]))
         }
         Some(lack @ (FailoverProblem::OwnWebApp | FailoverProblem::Evidence)) => {
-            Unknown(causes::DOOR_LACKS.finding_with([&lack.finding_case_name()]))
+            Unknown(causes::DOOR_LACKS.with([&lack.case_name()]))
         }
         Some(FailoverProblem::Device) => {
             let needed = || unit.devices.iter().filter(|(device, _)| !device.is_excused);
-            Fails(
-                causes::BROWSERS_UNREADY
-                    .finding_with([&needed().filter(|(_, is_ready)| *is_ready).count(), &needed().count()]),
-            )
+            let ready = needed().filter(|(_, is_ready)| *is_ready).count();
+            Fails(causes::BROWSERS_UNREADY.with([&ready, &needed().count()]))
         }
-        Some(lack) => Fails(causes::DOOR_LACKS.finding_with([&lack.finding_case_name()])),
+        Some(lack) => Fails(causes::DOOR_LACKS.with([&lack.case_name()])),
     }
 }
 

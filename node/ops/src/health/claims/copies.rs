@@ -18,7 +18,7 @@ pub(super) fn judge_restorability(requests: &Requests) -> Result<Vec<JudgedClaim
         |at: ClusterTime| ClaimState::from_evidence(Claim::Restorable, duration_from_ms(now.millis() - at.millis()));
     let about = |name: &str, state| JudgedClaim::new(Claim::Restorable, 0, name, state);
     let copies = BackupCopy::read_all(view, now)?;
-    let mut judged = Vec::from_iter(copies.is_empty().then(|| about("", Fails(copies::NO_COPY.finding_with([])))));
+    let mut judged = Vec::from_iter(copies.is_empty().then(|| about("", Fails(copies::NO_COPY.finding()))));
     for copy in &copies {
         let name = copy.display_name(&copies);
         let left_ms = copy.update_due_at_ms() - now.millis();
@@ -39,12 +39,12 @@ pub(super) fn judge_restorability(requests: &Requests) -> Result<Vec<JudgedClaim
     }
     for (row, standing) in status::backup_statuses(requests, computer_rows::computers(view)?)? {
         if standing.state != Backups::Removed {
-            let state =
-                match (status::backup_faults(requests, &row, standing)?.into_iter().next(), standing.last_protected) {
-                    (Some(fault), _) => Fails(fault),
-                    (None, Some(at)) => whole_at(at),
-                    (None, None) => Fails(status::NEVER_PROTECTED.finding_with([&row.name])),
-                };
+            let fault = status::backup_faults(requests, &row, standing)?.into_iter().next();
+            let state = match (fault, standing.last_protected) {
+                (Some(fault), _) => Fails(fault),
+                (None, Some(at)) => whole_at(at),
+                (None, None) => Fails(status::NEVER_PROTECTED.with([&row.name])),
+            };
             judged.push(about(&row.name, state));
         }
     }

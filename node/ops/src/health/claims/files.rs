@@ -59,8 +59,8 @@ impl Claims {
             BTreeSet::from_iter(ChunkHolders::read(self.requests().view())?.by_node.into_values().map(|one| one.site));
         let holders = self.working_holders()?;
         Ok(match self.shared.files.last().filter(|(_, count)| count.holders == holders) {
-            _ if sites.len() < SITES_MIN as usize => Fails(causes::ONE_SITE.finding_with([])),
-            Some((_, count)) if count.at_risk > 0 => Fails(causes::FILES_AT_RISK.finding_with([&count.at_risk])),
+            _ if sites.len() < SITES_MIN as usize => Fails(causes::ONE_SITE.finding()),
+            Some((_, count)) if count.at_risk > 0 => Fails(causes::FILES_AT_RISK.with([&count.at_risk])),
             Some((age, _)) => ClaimState::from_evidence(Claim::TwoSites, age),
             None => ClaimState::without_evidence(),
         })

@@ -3,6 +3,7 @@
 use super::{Claims, JudgedClaim};
 use metrics::gauge;
 use plantao_messages::claims::Claim;
+use plantao_node_base::work::blocking;
 use plantao_node_clinic::metrics::{CLAIM_EVIDENCE_AGE, CLAIMS};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -14,9 +15,7 @@ impl Claims {
         loop {
             let this = self.clone();
             // A read error can be ignored here, because unreadable rows stop the node.
-            let all = plantao_node_base::work::blocking(move || this.judge_all().unwrap_or_default())
-                .await
-                .unwrap_or_default();
+            let all = blocking(move || this.judge_all().unwrap_or_default()).await.unwrap_or_default();
             let all = Vec::from_iter(all.iter().map(JudgedClaim::to_wire));
             for name in Claim::ALL.iter().map(|claim| claim.name()) {
                 let being = |state| all.iter().filter(move |one| one.kind == name && one.status() == state);

@@ -40,6 +40,7 @@ use plantao_node_rules::ops::notices::Notice;
 use plantao_node_rules::{NodeId, rows};
 use plantao_text::Text;
 use recent_outages::RecentOutages;
+use state::ClaimState::Fails;
 use state::duration_from_ms;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -72,6 +73,8 @@ pub struct ClaimEvidenceSources {
 /// For each claim that does not hold: its cause, and when this node first saw that cause.
 type FailureOnsets = BTreeMap<(Claim, u64, String), (&'static str, Instant)>;
 
+type Servers<'a> = Vec<(&'a MemberStatus, ServerEvidence)>;
+
 pub struct ClaimsShared {
     parts: ClaimEvidenceSources,
     onsets: Mutex<FailureOnsets>,
@@ -88,14 +91,9 @@ pub struct Claims {
 
 impl Claims {
     pub fn new(parts: ClaimEvidenceSources) -> Self {
-        Self {
-            shared: Arc::new(ClaimsShared {
-                parts,
-                onsets: Mutex::default(),
-                files: Cached::default(),
-                failures: Mutex::default(),
-            }),
-        }
+        let shared =
+            ClaimsShared { parts, onsets: Mutex::default(), files: Cached::default(), failures: Mutex::default() };
+        Self { shared: Arc::new(shared) }
     }
 
     /// Collects evidence and judges the claims in the background. Never returns.
@@ -118,10 +116,9 @@ impl Claims {
         let status = self.consensus().status();
         let mut judged = self.server_claims()?;
         judged.push(JudgedClaim::new(Claim::Spare, 0, "", self.judge_fault_tolerance(&status)?));
-        let units = self.shared.parts.gateway.failover_readiness()?.into_iter();
-        judged.extend(
-            units.map(|unit| JudgedClaim::new(Claim::GoesOn, unit.node, &unit.name, computer::judge_failover(&unit))),
-        );
+        for unit in self.shared.parts.gateway.failover_readiness()? {
+            judged.push(JudgedClaim::new(Claim::GoesOn, unit.node, &unit.name, computer::judge_failover(&unit)));
+        }
         judged.push(JudgedClaim::new(Claim::SameData, 0, "", self.judge_data_agreement(&status)));
         judged.push(JudgedClaim::new(Claim::TwoSites, 0, "", self.judge_files_at_two_sites()?));
         for unit in status.members.iter().filter(|member| member.member.keyed) {
@@ -134,12 +131,12 @@ impl Claims {
 
     /// Returns the claims of [`Self::server_claims`] that are about this node.
     pub(crate) fn own_claims(&self) -> Result<Vec<WireClaim>, Error> {
-        Ok(self
-            .server_claims()?
-            .iter()
-            .filter(|one| one.node == self.consensus().node())
-            .map(JudgedClaim::to_wire)
-            .collect())
+        Ok(self.own_among(&self.server_claims()?))
+    }
+
+    /// Returns those of `claims` that are about this node.
+    pub(crate) fn own_among(&self, claims: &[JudgedClaim]) -> Vec<WireClaim> {
+        claims.iter().filter(|one| one.node == self.consensus().node()).map(JudgedClaim::to_wire).collect()
     }
 
     /// Judges for each server whether it saves writes, is reachable, and can send e-mail.
@@ -206,7 +203,7 @@ impl Claims {
     /// Whether some unit answers, and has not reported that it cannot decrypt patient data.
     pub(crate) fn may_any_unit_decrypt(&self, status: &RaftStatus, links: &[Link]) -> Result<bool, Error> {
         let may_open = |unit: &ServerEvidence| {
-            unit.self_checks.is_some() && !unit.is_sealed() && !unit.has_self_check_flag(SelfCheck::Unserved)
+            unit.self_checks.is_some() && !unit.is_sealed() && !unit.reports(SelfCheck::Unserved)
         };
         Ok(self.server_evidence(status, links)?.iter().any(|(_, computer)| computer.is_unit && may_open(computer)))
     }
@@ -229,9 +226,8 @@ impl Claims {
     /// Returns a finding if full disks prevent all writes.
     pub(crate) fn full_disks_finding(&self, status: &RaftStatus) -> Option<Finding> {
         let voters = status.members.iter().filter(|member| member.voter).count();
-        self.consensus()
-            .low_disk_voters_if_blocking()
-            .map(|full| causes::DISKS_STOP_WRITES.finding_with([&full.len(), &voters]))
+        let full = self.consensus().low_disk_voters_if_blocking()?;
+        Some(causes::DISKS_STOP_WRITES.with([&full.len(), &voters]))
     }
 
     /// Returns the site that holds a majority of the voters, if there is one.
@@ -256,19 +252,13 @@ impl Claims {
         Some(why)
     }
 
-    fn server_evidence<'a>(
-        &self,
-        status: &'a RaftStatus,
-        links: &[Link],
-    ) -> Result<Vec<(&'a MemberStatus, ServerEvidence)>, Error> {
+    fn server_evidence<'a>(&self, status: &'a RaftStatus, links: &[Link]) -> Result<Servers<'a>, Error> {
         let consensus = self.consensus();
         let recent = RecentOutages::read(self.requests().view(), consensus.cluster_time(), self.shared.parts.after)?;
-        let silent = BTreeSet::from_iter(
-            links.iter().filter(|link| links::leads_to_down_node(consensus, link)).map(|link| link.to),
-        );
+        let is_silent = |node| links.iter().any(|link| link.to == node && links::leads_to_down_node(consensus, link));
         let has_elections = status.members.iter().filter(|member| member.voter).count() > 1;
         let of = |member: &MemberStatus| {
-            let self_checks = self.self_checks_of(status, member.id).filter(|_| !silent.contains(&member.id));
+            let self_checks = self.self_checks_of(status, member.id).filter(|_| !is_silent(member.id));
             ServerEvidence {
                 is_unit: member.member.keyed,
                 name: member.member.name.clone(),
@@ -302,15 +292,14 @@ impl Claims {
             let outbox = OutboxRequests::new(self.requests()).outbox_report()?;
             own.lasting = self.shared.parts.outages.availability().lasting;
             if outbox.state == Outbox::Accepting {
-                own.state = ClaimState::Fails(causes::PROVISIONAL.finding_with([]));
-                own.time_left = duration_from_ms(
-                    outbox.until.map_or(0, |until| until.millis() - self.consensus().cluster_time().millis()),
-                );
+                own.state = Fails(causes::PROVISIONAL.finding());
+                let now_ms = self.consensus().cluster_time().millis();
+                own.time_left = duration_from_ms(outbox.until.map_or(0, |until| until.millis() - now_ms));
             }
         } else if own.claim == Claim::Reached {
             for (_, reach) in self.web_app_reachability() {
                 own.state = match (reach, own.state) {
-                    (Reachability::LostAddress(cause), _) => ClaimState::Fails(cause),
+                    (Reachability::LostAddress(cause), _) => Fails(cause),
                     (Reachability::Confirmed(age), ClaimState::Holds(_)) => {
                         ClaimState::from_evidence(Claim::Reached, age)
                     }
@@ -328,9 +317,9 @@ impl Claims {
         let topology = self.topology(status, &links)?;
         let voters = || servers.iter().filter(|(member, _)| member.voter).map(|(_, voter)| voter);
         if voters().count() < 3 {
-            return Ok(ClaimState::Fails(causes::FEW_VOTERS.finding_with([])));
+            return Ok(Fails(causes::FEW_VOTERS.finding()));
         } else if self.requests().leadership_policy()?.is_paused(consensus.cluster_time()) {
-            return Ok(ClaimState::Fails(causes::PAUSED.finding_with([])));
+            return Ok(Fails(causes::PAUSED.finding()));
         } else if status.leader.is_none() {
             return Ok(ClaimState::without_evidence());
         }
@@ -344,17 +333,10 @@ impl Claims {
         }
         // While nothing is broken, the layout is the cause.
         let is_whole = voters().all(ServerEvidence::can_store) && links.iter().all(|link| !link.is_cut);
-        let relay = || {
-            topology
-                .critical_relays()
-                .first()
-                .map(|relay| causes::ONE_HUB.finding_with([&links::member_name(status, relay.node)]))
-        };
-        let layout = self
-            .site_with_voter_majority(status)?
-            .map(|site| causes::CROWDED_SITE.finding_with([&site]))
-            .or_else(relay);
-        Ok(ClaimState::Fails(layout.filter(|_| is_whole).unwrap_or_else(|| causes::NO_SPARE.finding_with([]))))
+        let relay_name = || topology.critical_relays().first().map(|relay| links::member_name(status, relay.node));
+        let crowded = self.site_with_voter_majority(status)?.map(|site| causes::CROWDED_SITE.with([&site]));
+        let layout = crowded.or_else(|| relay_name().map(|name| causes::ONE_HUB.with([&name])));
+        Ok(Fails(layout.filter(|_| is_whole).unwrap_or_else(|| causes::NO_SPARE.finding())))
     }
 
     /// Each Hello compares the data of two nodes. Two learners exchange no Hello.
@@ -363,9 +345,7 @@ impl Claims {
         let name = |node| links::member_name(status, node);
         let is_suspended = self.consensus().rollback_detector().suspension().is_some();
         if let Some(peer) = chains.peers_with_undecided_difference().into_iter().find(|_| !is_suspended) {
-            return ClaimState::Fails(
-                causes::DATA_DIFFER.finding_with([&name(status.node.min(peer)), &name(status.node.max(peer))]),
-            );
+            return Fails(causes::DATA_DIFFER.with([&name(status.node.min(peer)), &name(status.node.max(peer))]));
         }
         let votes = status.member(status.node).is_some_and(|member| member.voter);
         let peers = status.members.iter().filter(|peer| peer.id != status.node && (votes || peer.voter));
@@ -374,7 +354,7 @@ impl Claims {
             Vec::from_iter(peers.map(|peer| (peer.id, chains.time_since_digest_match(peer.id).filter(is_fresh))));
         let uncompared = Vec::from_iter(ages.iter().filter(|(_, age)| age.is_none()).map(|(peer, _)| name(*peer)));
         if !uncompared.is_empty() {
-            return ClaimState::Unknown(causes::UNCOMPARED.finding_with([&uncompared.join(", ")]));
+            return ClaimState::Unknown(causes::UNCOMPARED.with([&uncompared.join(", ")]));
         }
         ClaimState::from_evidence(Claim::SameData, ages.iter().filter_map(|(_, age)| *age).max().unwrap_or_default())
     }
@@ -384,18 +364,14 @@ impl Claims {
         let view = self.requests().view();
         let node = NodeId(unit.id);
         if lock::rows::server_lock(view, node)?.is_none() {
-            let unlocked = causes::UNLOCKED.finding_with([&unit.member.name]).about_subject(unit.id, &unit.member.name);
+            let unlocked = causes::UNLOCKED.with([&unit.member.name]).about(unit.id, &unit.member.name);
             let joined_at = rows::node(view, node)?.map(|row| row.joined_at).unwrap_or_default();
             let is_encrypted = is_step_done_since(view, &unlocked.id(), joined_at)?;
-            return Ok(ClaimState::Fails(if is_encrypted {
-                causes::DISK_ENCRYPTED.finding_with([])
-            } else {
-                unlocked
-            }));
+            return Ok(Fails(if is_encrypted { causes::DISK_ENCRYPTED.finding() } else { unlocked }));
         }
         let is_in_memory = if unit.id == status.node { (self.shared.parts.has_keys_in_memory)() } else { Some(true) };
         Ok(match (is_in_memory, self.self_checks_of(status, unit.id)) {
-            (Some(false), _) => ClaimState::Fails(causes::KEYS_ON_DISK.finding_with([])),
+            (Some(false), _) => Fails(causes::KEYS_ON_DISK.finding()),
             (Some(true), Some(checks)) => ClaimState::from_evidence(Claim::Locked, checks.age),
             _ => ClaimState::without_evidence(),
         })

@@ -3,14 +3,14 @@
 use super::Claims;
 use crate::signals::mail_check::MailStatus;
 use crate::signals::self_checks::{SelfCheck, SelfCheckFlags};
-use crate::signals::web_apps::Reachability;
+use crate::signals::web_apps::Reachability::{self, Awaited, Confirmed, LostAddress, Silent, Unchecked};
 use crate::upgrade::level::unsupported_format_finding;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::images::LocalChunks;
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
 use std::collections::BTreeSet;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -61,13 +61,8 @@ impl Claims {
     async fn announce_self_checks(&self, folders: &FolderFaults) {
         let mut progress = ReplicationProgress::default();
         loop {
-            let checks = self
-                .shared
-                .parts
-                .gateway
-                .own_gateway_self_checks()
-                .with(self.storage_self_checks(&mut progress, folders))
-                .with(self.web_apps());
+            let checks = self.shared.parts.gateway.own_gateway_self_checks();
+            let checks = checks.with(self.storage_checks(&mut progress, folders)).with(self.web_apps());
             let checks = match self.shared.parts.mail_check.status(self.consensus().cluster_time().millis()) {
                 MailStatus::Accepted { at_ms } => checks.with_mail_accepted(at_ms),
                 other => checks.with([
@@ -80,11 +75,7 @@ impl Claims {
         }
     }
 
-    fn storage_self_checks(
-        &self,
-        progress: &mut ReplicationProgress,
-        folders: &FolderFaults,
-    ) -> [(SelfCheck, bool); 7] {
+    fn storage_checks(&self, progress: &mut ReplicationProgress, folders: &FolderFaults) -> [(SelfCheck, bool); 7] {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
         let consensus = self.consensus();
         let leader = self.consensus().status().leader;
@@ -94,24 +85,19 @@ impl Claims {
         let reached =
             progress.leader_index.take_if(|(index, _)| consensus.applied_progress().index >= *index).map(|(_, at)| at);
         progress.current_at = progress.current_at.max(reached).max(progress.confirmed_at);
-        progress.leader_index = progress
-            .leader_index
-            .or_else(|| consensus.last_reported_applied(leader.filter(|_| !consensus.are_writes_stalled())?));
+        let leader_index = || consensus.last_reported_applied(leader.filter(|_| !consensus.are_writes_stalled())?);
+        progress.leader_index = progress.leader_index.or_else(leader_index);
         let is_fresh = |at: Option<Instant>| {
             at.is_some_and(|at| at.elapsed() <= UP_TO_DATE_FOR + consensus.round_trips().longest() * 2)
         };
+        let has_sound_disk = !is_log_deleted && consensus.disk_fault(consensus.node()).is_none();
+        let is_unwritable = folders.are_chunks_unwritable.load(Ordering::Relaxed);
         [
             (SelfCheck::SelfChecked, true),
-            (
-                SelfCheck::CanStore,
-                is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
-            ),
+            (SelfCheck::CanStore, is_fresh(progress.current_at) && has_sound_disk),
             (SelfCheck::LogDeleted, is_log_deleted),
             (SelfCheck::WouldNotStart, self.shared.parts.start_check.has_failed()),
-            (
-                SelfCheck::RefusesImages,
-                folders.are_chunks_unwritable.load(Ordering::Relaxed) || self.shared.parts.chunks.last_put_failed(),
-            ),
+            (SelfCheck::RefusesImages, is_unwritable || self.shared.parts.chunks.last_put_failed()),
             (SelfCheck::Confirmed, is_fresh(progress.confirmed_at)),
             (SelfCheck::HasRootKey, !self.shared.parts.requests.keyring().is_sealed()),
         ]
@@ -120,22 +106,13 @@ impl Claims {
     fn web_apps(&self) -> [(SelfCheck, bool); 5] {
         let web_apps = self.web_app_reachability();
         let own = self.shared.parts.web_apps.own_address(self.consensus().node());
-        let all =
-            |is: fn(&Reachability) -> bool| web_apps.iter().all(|(_, web_app_reachability)| is(web_app_reachability));
-        let is_lost = |(address, web_app_reachability): &(String, Reachability)| {
-            Some(address) == own.as_ref() && matches!(web_app_reachability, Reachability::LostAddress(_))
-        };
+        let states = || web_apps.iter().map(|(_, reach)| reach);
+        let is_lost = |(address, reach): &(String, _)| Some(address) == own.as_ref() && matches!(reach, LostAddress(_));
         [
             (SelfCheck::ExpectsWebApp, !web_apps.is_empty()),
-            (SelfCheck::WebAppsReached, all(|reach| matches!(reach, Reachability::Confirmed(_)))),
-            (
-                SelfCheck::WebAppUnchecked,
-                all(|reach| matches!(reach, Reachability::Confirmed(_) | Reachability::Unchecked)),
-            ),
-            (
-                SelfCheck::WebAppFails,
-                !all(|reach| !matches!(reach, Reachability::Silent(_) | Reachability::LostAddress(_))),
-            ),
+            (SelfCheck::WebAppsReached, states().all(|reach| matches!(reach, Confirmed(_)))),
+            (SelfCheck::WebAppUnchecked, states().all(|reach| matches!(reach, Confirmed(_) | Unchecked))),
+            (SelfCheck::WebAppFails, states().any(|reach| matches!(reach, Silent(_) | LostAddress(_)))),
             (SelfCheck::WebAppLostAddress, web_apps.iter().any(is_lost)),
         ]
     }
@@ -143,15 +120,8 @@ impl Claims {
     /// Lists this node's web apps by address. While its disk is bad, the node forwards their calls and does not count them.
     pub(crate) fn web_app_reachability(&self) -> Vec<(String, Reachability)> {
         let hears = self.consensus().disk_fault(self.consensus().node()).is_none();
-        self.shared
-            .parts
-            .web_apps
-            .reachability()
-            .into_iter()
-            .map(|(address, web_app_reachability)| {
-                (address, if hears { web_app_reachability } else { Reachability::Awaited })
-            })
-            .collect()
+        let all = self.shared.parts.web_apps.reachability().into_iter();
+        all.map(|(address, reach)| (address, if hears { reach } else { Awaited })).collect()
     }
 }
 
@@ -175,13 +145,10 @@ async fn watch_log_folder(folder: &Path, is_deleted: &AtomicBool) {
     let mut last_files = BTreeSet::new();
     loop {
         let folder = folder.to_owned();
-        let listing = blocking(move || {
-            std::fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<BTreeSet<_>>>()
-        });
-        let listed = listing
-            .await
-            .ok()
-            .filter(|listed| listed.as_ref().err().is_none_or(|error| error.kind() == ErrorKind::NotFound));
+        let list =
+            move || std::fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<BTreeSet<_>>>();
+        let is_gone = |error: &io::Error| error.kind() == ErrorKind::NotFound;
+        let listed = blocking(list).await.ok().filter(|listed| listed.as_ref().err().is_none_or(is_gone));
         if let Some(mut files) = listed.map(Result::unwrap_or_default) {
             files.retain(|file| file.extension().is_some_and(|end| end == "wal"));
             let is_gone = files.is_empty() || (is_deleted.load(Ordering::Relaxed) && files.is_disjoint(&last_files));

@@ -41,9 +41,8 @@ impl RecentOutages {
         let closed = self.incident_closed_at(|known| known == topic);
         let own = || self.outages.iter().filter(|one| one.node.get() == node && Some(one.during.start) > closed);
         let starts = Vec::from_iter(own().filter(|one| one.was_stopped).map(|one| one.during));
-        let alone = Vec::from_iter(
-            own().filter(|one| !one.is_explained_by(&self.stoppages)).map(|one| one.during).filter(is_noticeable),
-        );
+        let unexplained = own().filter(|one| !one.is_explained_by(&self.stoppages));
+        let alone = Vec::from_iter(unexplained.map(|one| one.during).filter(is_noticeable));
         let all = self.stoppages_since_last_incident();
         let found = [
             (starts.len() > STARTS_MAX, starts, causes::RESTARTS),
@@ -52,7 +51,7 @@ impl RecentOutages {
         ];
         let is_recent = |times: &[Interval]| times.iter().any(|one| one.end > subtract_duration(self.now, self.after));
         let mut found = found.into_iter().filter(|(is_too_much, times, _)| *is_too_much && is_recent(times));
-        found.next().map(|(_, times, cause)| cause.finding_with([&times.len()]))
+        found.next().map(|(_, times, cause)| cause.with([&times.len()]))
     }
 
     /// Returns the time that the cluster's earlier stoppages add to an ongoing one.
@@ -64,11 +63,8 @@ impl RecentOutages {
     pub(crate) fn flapping_interval(&self) -> Duration {
         let mut short = self.stoppages_since_last_incident();
         short.retain(|one| duration_from_ms(one.length_ms()) < self.after);
-        short
-            .windows(2)
-            .map(|pair| duration_from_ms(pair[1].start.millis() - pair[0].end.millis()))
-            .max()
-            .unwrap_or_default()
+        let pauses = short.array_windows().map(|[one, next]| duration_from_ms(next.start.millis() - one.end.millis()));
+        pauses.max().unwrap_or_default()
     }
 
     fn stoppages_since_last_incident(&self) -> Vec<Interval> {

@@ -28,7 +28,7 @@ impl ClaimState {
     }
 
     pub(super) fn without_evidence() -> Self {
-        Self::Unknown(causes::NO_NEWS.finding_with([]))
+        Self::Unknown(causes::NO_NEWS.finding())
     }
 
     pub(crate) const fn cause(&self) -> Option<&Finding> {
@@ -61,22 +61,15 @@ pub(crate) struct JudgedClaim {
 
 impl JudgedClaim {
     pub(super) fn new(claim: Claim, node: u64, subject: &str, state: ClaimState) -> Self {
-        Self {
-            claim,
-            node,
-            subject: subject.to_owned(),
-            state,
-            lasting: Duration::ZERO,
-            time_left: Duration::ZERO,
-            read_age: None,
-        }
+        let subject = subject.to_owned();
+        Self { claim, node, subject, state, lasting: Duration::ZERO, time_left: Duration::ZERO, read_age: None }
     }
 
     /// Returns why the claim does not hold. A cause that stops the whole cluster has no subject.
     pub(crate) fn finding(&self) -> Option<Finding> {
         let cause = Finding { lasting: self.lasting, ..self.state.cause()?.clone() };
         let is_of_cluster = cause.is_of_kind(&causes::DISKS_STOP_WRITES) || cause.is_of_kind(&causes::NETWORK_FLAPS);
-        Some(if is_of_cluster { cause } else { cause.about_subject(self.node, &self.subject) })
+        Some(if is_of_cluster { cause } else { cause.about(self.node, &self.subject) })
     }
 
     pub(crate) fn to_wire(&self) -> WireClaim {

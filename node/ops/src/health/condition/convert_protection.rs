@@ -154,7 +154,7 @@ fn site_reports(
             copy: holder.map(|one| holder_to_wire(one, now)),
         })
     };
-    report.members_findings.iter().map(place).collect()
+    report.members.iter().map(place).collect()
 }
 
 fn saving_state(saves: &v1::Claim, own: Availability) -> State {

@@ -5,10 +5,10 @@ use super::LogAges;
 use super::observation::{ClusterObservation, Event, EventKind, NamedNode, ObservedMember, derive_events};
 use crate::health::claims::causes::MEMBER_SILENT;
 use crate::health::findings::{FindingParts, Findings};
-use crate::health::node_components::NodeComponents;
 use crate::signals::finding::{Finding, Scope};
+use crate::signals::links;
 use plantao_node_clinic::people::People;
-use plantao_node_raft::consensus::Link;
+use plantao_node_raft::consensus::{Link, MemberStatus};
 use plantao_text::{code, text};
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -50,14 +50,13 @@ pub struct EventRing {
 impl EventRing {
     /// Creates an empty ring for a node that started at `started_ms` on its clock.
     pub fn new(started_ms: i64) -> Self {
-        Self {
-            shared: Arc::new(EventRingShared {
-                events: Mutex::default(),
-                last: watch::Sender::new(0),
-                started_ms,
-                seen: Mutex::default(),
-            }),
-        }
+        let shared = EventRingShared {
+            events: Mutex::default(),
+            last: watch::Sender::new(0),
+            started_ms,
+            seen: Mutex::default(),
+        };
+        Self { shared: Arc::new(shared) }
     }
 
     fn last_observation(&self) -> MutexGuard<'_, Option<ClusterObservation>> {
@@ -90,8 +89,7 @@ impl EventRing {
 
     /// Returns the sequence number of the oldest event in the ring, or 0 if the ring is empty.
     pub(super) fn oldest_sequence(&self) -> u64 {
-        let events = self.shared.events.lock().unwrap_or_else(PoisonError::into_inner);
-        events.front().map_or(0, |stored| stored.sequence)
+        self.shared.events.lock().unwrap_or_else(PoisonError::into_inner).front().map_or(0, |stored| stored.sequence)
     }
 
     /// Subscribes to the sequence number of the newest event.
@@ -103,6 +101,7 @@ impl EventRing {
 /// Turns changes into events once a second, for as long as the node runs.
 pub async fn watch_events(findings: Findings, log_ages: LogAges, ring: EventRing) {
     let FindingParts { requests, components, .. } = &*findings.parts;
+    let own = NamedNode { id: components.node.node.get(), name: components.node.name.clone() };
     let mut tick = tokio::time::interval(OBSERVE_INTERVAL);
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
@@ -112,8 +111,7 @@ pub async fn watch_events(findings: Findings, log_ages: LogAges, ring: EventRing
         let now = observe_cluster(&findings, &log_ages, last_leader);
         let at_ms = requests.clock().now().millis();
         match &before {
-            None => ring
-                .push(at_ms, Event { kind: EventKind::Started, node: own_id_and_name(components), ..Event::default() }),
+            None => ring.push(at_ms, Event { kind: EventKind::Started, node: own.clone(), ..Event::default() }),
             Some(before) => derive_events(before, &now).into_iter().for_each(|event| {
                 log_reachability_change(&event);
                 ring.push(at_ms, event);
@@ -133,21 +131,14 @@ fn log_reachability_change(event: &Event) {
     }
 }
 
-fn own_id_and_name(components: &NodeComponents) -> NamedNode {
-    NamedNode { id: components.node.node.get(), name: components.node.name.clone() }
-}
-
 fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) -> ClusterObservation {
     let FindingParts { requests, components, chunk_maintenance, .. } = &*findings.parts;
     let status = requests.consensus().status();
-    let now = Instant::now();
-    log_ages.record_last_index(now, status.last_index);
-    let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
-    let links = requests.consensus().reachability().links(&voters, now);
+    log_ages.record_last_index(Instant::now(), status.last_index);
+    let links = links::known_links(requests.consensus(), &status);
     let silent = |link: &&Link| link.from == status.node && !link.reachable && link.state_age >= SILENT_AFTER;
-    let observe_member = |member: &plantao_node_raft::consensus::MemberStatus| {
-        (member.id, ObservedMember { name: member.member.name.clone(), voter: member.voter })
-    };
+    let observe_member =
+        |member: &MemberStatus| (member.id, ObservedMember { name: member.member.name.clone(), voter: member.voter });
     let emergencies = People::new(requests).unreviewed_emergencies().unwrap_or_default().into_iter().map(|at| {
         ((code::EMERGENCY_ACCESS, at.millis().to_string()), text!("service-emergency-access-waits-for-review"))
     });

@@ -86,7 +86,7 @@ pub(super) struct ClusterObservation {
 }
 
 impl ClusterObservation {
-    fn id_and_name(&self, id: u64) -> NamedNode {
+    fn named(&self, id: u64) -> NamedNode {
         NamedNode { id, name: self.members.get(&id).map_or_else(|| id.to_string(), |member| member.name.clone()) }
     }
 
@@ -100,57 +100,49 @@ impl ClusterObservation {
 pub(super) fn derive_events(before: &ClusterObservation, now: &ClusterObservation) -> Vec<Event> {
     let mut events = Vec::new();
     let about = |kind, node| Event { kind, node, ..Event::default() };
+    let own = |kind| about(kind, now.named(now.own_node));
     for (id, member) in &now.members {
-        match before.members.get(id) {
-            None => events.push(Event { voter: member.voter, ..about(EventKind::MemberJoined, now.id_and_name(*id)) }),
-            Some(known) if known.voter != member.voter => {
-                events.push(Event { voter: member.voter, ..about(EventKind::MemberRole, now.id_and_name(*id)) });
-            }
-            Some(_) => {}
-        }
+        let kind = match before.members.get(id) {
+            None => EventKind::MemberJoined,
+            Some(known) if known.voter != member.voter => EventKind::MemberRole,
+            Some(_) => continue,
+        };
+        events.push(Event { voter: member.voter, ..about(kind, now.named(*id)) });
     }
     for id in before.members.keys().filter(|id| !now.members.contains_key(id)) {
-        events.push(about(EventKind::MemberLeft, before.id_and_name(*id)));
+        events.push(about(EventKind::MemberLeft, before.named(*id)));
     }
     match now.leader {
         Some(leader) if now.leader != before.leader || now.term != before.term => {
-            let other = before.leader_last.map(|id| before.id_and_name(id)).unwrap_or_default();
-            events.push(Event { other, term: now.term, ..about(EventKind::LeaderChanged, now.id_and_name(leader)) });
+            let other = before.leader_last.map(|id| before.named(id)).unwrap_or_default();
+            events.push(Event { other, term: now.term, ..about(EventKind::LeaderChanged, now.named(leader)) });
         }
         None if before.leader.is_some() => {
-            let other = before.leader.map(|id| before.id_and_name(id)).unwrap_or_default();
+            let other = before.leader.map(|id| before.named(id)).unwrap_or_default();
             events.push(Event { other, term: now.term, ..about(EventKind::LeaderLost, NamedNode::default()) });
         }
         _ => {}
     }
     let stays = |id: &&u64| now.members.contains_key(*id);
-    events.extend(now.silent.difference(&before.silent).map(|id| about(EventKind::NodeSilent, now.id_and_name(*id))));
+    events.extend(now.silent.difference(&before.silent).map(|id| about(EventKind::NodeSilent, now.named(*id))));
     events.extend(
-        before.silent.difference(&now.silent).filter(stays).map(|id| about(EventKind::NodeBack, now.id_and_name(*id))),
+        before.silent.difference(&now.silent).filter(stays).map(|id| about(EventKind::NodeBack, now.named(*id))),
     );
-    let link =
-        |kind, (from, to): &(u64, u64)| Event { other: now.id_and_name(*to), ..about(kind, now.id_and_name(*from)) };
+    let link = |kind, (from, to): &(u64, u64)| Event { other: now.named(*to), ..about(kind, now.named(*from)) };
     events.extend(now.cut.difference(&before.cut).map(|ends| link(EventKind::LinkCut, ends)));
     events.extend(before.cut.difference(&now.cut).map(|ends| link(EventKind::LinkRestored, ends)));
     match (before.sealed, now.sealed) {
-        (Some(false), Some(true)) => events.push(about(EventKind::Sealed, now.id_and_name(now.own_node))),
-        (Some(true), Some(false)) => events.push(about(EventKind::Unsealed, now.id_and_name(now.own_node))),
+        (Some(false), Some(true)) => events.push(own(EventKind::Sealed)),
+        (Some(true), Some(false)) => events.push(own(EventKind::Unsealed)),
         _ => {}
     }
     if now.certificate_reloads > before.certificate_reloads {
-        events.push(about(EventKind::CertificateReloaded, now.id_and_name(now.own_node)));
+        events.push(own(EventKind::CertificateReloaded));
     }
     if now.bad_copies > before.bad_copies {
-        events.push(Event {
-            count: now.bad_copies - before.bad_copies,
-            ..about(EventKind::CopiesBad, now.id_and_name(now.own_node))
-        });
+        events.push(Event { count: now.bad_copies - before.bad_copies, ..own(EventKind::CopiesBad) });
     }
-    let warning = |kind, code: u32, message: &Text| Event {
-        code,
-        message: message.clone(),
-        ..about(kind, now.id_and_name(now.own_node))
-    };
+    let warning = |kind, code: u32, message: &Text| Event { code, message: message.clone(), ..own(kind) };
     for ((code, _), message) in now.warnings.iter().filter(|(key, _)| !before.warnings.contains_key(key)) {
         events.push(warning(EventKind::WarningRaised, *code, message));
     }

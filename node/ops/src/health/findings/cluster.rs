@@ -128,22 +128,21 @@ pub(super) fn check_cluster(cluster: &ClusterFacts, findings: &mut Vec<Finding>)
 
 /// Finds why the clinic cannot work as usual.
 fn check_work_stopped(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
-    findings.extend(cluster.leader.is_none().then(|| NO_LEADER.finding_with([])));
+    findings.extend(cluster.leader.is_none().then(|| NO_LEADER.finding()));
     findings.extend(cluster.full_disks.clone());
     let has_lasted = cluster.lasting >= ELECTION_TIME_MAX;
     let unconfirmed = if cluster.writes_stall && cluster.leader == Some(cluster.own_id) {
         let storing = cluster.voters().filter(|voter| voter.is_healthy).count();
-        return findings.push(WRITES_STALL.finding_with([&storing, &cluster.voters().count()]));
+        return findings.push(WRITES_STALL.with([&storing, &cluster.voters().count()]));
     } else if let Some(relay) = cluster.lost_relay.filter(|_| cluster.leader.is_none()) {
-        HUB_LOST.finding_with([&cluster.name_of(relay), &relay])
+        HUB_LOST.with([&cluster.name_of(relay), &relay])
     } else if cluster.is_confirmed || !has_lasted || cluster.writes_stall {
-        return findings.extend(
-            (cluster.is_confirmed && has_lasted && !cluster.may_any_unit_decrypt).then(|| NO_UNIT.finding_with([])),
-        );
+        let lacks_unit = cluster.is_confirmed && has_lasted && !cluster.may_any_unit_decrypt;
+        return findings.extend(lacks_unit.then(|| NO_UNIT.finding()));
     } else if cluster.is_paused {
-        LEADERLESS_IN_PAUSE.finding_with([])
+        LEADERLESS_IN_PAUSE.finding()
     } else {
-        MAJORITY_LOST.finding_with([&cluster.name_of(cluster.own_id)])
+        MAJORITY_LOST.with([&cluster.name_of(cluster.own_id)])
     };
     let urgency = if cluster.refuses_provisional_work { Urgency::Stopped } else { Urgency::Unconfirmed };
     findings.push(Finding { severity: Severity::Fault(urgency), ..unconfirmed });
@@ -156,12 +155,10 @@ fn check_quorum(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     // During a cut, a relay is part of that fault and not of the layout.
     let relay = cluster.relays.first().filter(|_| cluster.links.iter().all(|link| !link.is_cut));
     findings.push(match relay.map(|relay| (cluster.name_of(relay.node), &relay.cut_off_nodes)) {
-        _ if sound < voters && sound <= voters / 2 + 1 => QUORUM_EDGE.finding_with([&leader, &sound, &voters]),
-        None => QUORUM_OK.finding_with([&leader, &sound, &voters]),
-        Some((name, None)) => ONE_HUB.finding_with([&name]),
-        Some((name, Some(others))) => {
-            HUB_OF_SOME.finding_with([&name, &joined_member_names(cluster, others.iter().copied())])
-        }
+        _ if sound < voters && sound <= voters / 2 + 1 => QUORUM_EDGE.with([&leader, &sound, &voters]),
+        None => QUORUM_OK.with([&leader, &sound, &voters]),
+        Some((name, None)) => ONE_HUB.with([&name]),
+        Some((name, Some(others))) => HUB_OF_SOME.with([&name, &joined_member_names(cluster, others.iter().copied())]),
     });
 }
 
@@ -169,23 +166,23 @@ fn check_voters(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let count = cluster.voters().count();
     let spare = cluster.spare.unwrap_or(0);
     let is_well = |voter: &MemberFacts| voter.is_healthy && voter.is_heard;
-    findings.push(if cluster.voters().all(is_well) { VOTERS_OK } else { VOTERS_UNWELL }.finding_with([&count, &spare]));
+    findings.push(if cluster.voters().all(is_well) { VOTERS_OK } else { VOTERS_UNWELL }.with([&count, &spare]));
     let learner = cluster.members.iter().find(|member| !member.is_voter && member.is_heard);
     if count > 0 && count.is_multiple_of(2) && (count > 2 || learner.is_some()) {
-        findings.push(EVEN_VOTERS.finding_with([&count, &(count - 1), &learner.map_or("", |learner| &learner.name)]));
+        findings.push(EVEN_VOTERS.with([&count, &(count - 1), &learner.map_or("", |learner| &learner.name)]));
     }
-    findings.extend((count < 3).then(|| FEW_VOTERS.finding_with([])));
+    findings.extend((count < 3).then(|| FEW_VOTERS.finding()));
     let is_leaderless = findings.iter().any(|one| one.is_of_kind(&LEADERLESS_IN_PAUSE));
-    findings.extend(cluster.is_paused.then(|| Finding { is_hidden: is_leaderless, ..PAUSED.finding_with([]) }));
+    findings.extend(cluster.is_paused.then(|| Finding { is_hidden: is_leaderless, ..PAUSED.finding() }));
 }
 
 fn check_sites(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let sites = BTreeSet::from_iter(cluster.voters().map(|voter| &voter.site));
     let media = Vec::from_iter(BTreeSet::from_iter(cluster.members.iter().map(|member| &member.medium)));
-    findings.push(PLACES_OK.finding_with([&sites.len(), &media.len()]));
-    findings.extend(cluster.crowded_site.iter().map(|site| CROWDED_SITE.finding_with([site])));
+    findings.push(PLACES_OK.with([&sites.len(), &media.len()]));
+    findings.extend(cluster.crowded_site.iter().map(|site| CROWDED_SITE.with([site])));
     if let ([medium], 3..) = (media.as_slice(), cluster.members.len()) {
-        findings.push(ONE_MEDIUM.finding_with([medium]));
+        findings.push(ONE_MEDIUM.with([medium]));
     }
 }
 
@@ -194,30 +191,29 @@ fn check_members(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
         let name = &member.name;
         let disk = member.disk.map(|fault| causes::disk_finding(fault, name));
         let low = (member.is_disk_low && disk.as_ref().is_none_or(|it| !it.is_of_kind(&DISK_LOW)))
-            .then(|| DISK_LOW.finding_with([name]));
-        let behind = member.lag.filter(|lag| *lag > LAG_MAX).map(|lag| MEMBER_BEHIND.finding_with([name, &lag]));
-        let lapsed = member.has_lapsed_lease.then(|| LEASE_LAPSED.finding_with([name]));
-        findings
-            .extend([disk, low, behind, lapsed].into_iter().flatten().map(|one| one.about_subject(member.id, name)));
-        findings.extend(member.has_failed_lookup.then(|| NAME_FAILS.finding_with([&member.address, name])));
+            .then(|| DISK_LOW.with([name]));
+        let behind = member.lag.filter(|lag| *lag > LAG_MAX).map(|lag| MEMBER_BEHIND.with([name, &lag]));
+        let lapsed = member.has_lapsed_lease.then(|| LEASE_LAPSED.with([name]));
+        findings.extend([disk, low, behind, lapsed].into_iter().flatten().map(|one| one.about(member.id, name)));
+        findings.extend(member.has_failed_lookup.then(|| NAME_FAILS.with([&member.address, name])));
     }
 }
 
 fn check_reachability(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let to_us = || cluster.links.iter().filter(|link| link.to == cluster.own_id);
     if to_us().count() == 0 && cluster.members.len() > 1 {
-        return findings.push(REACHED_UNKNOWN.finding_with([]));
+        return findings.push(REACHED_UNKNOWN.finding());
     }
-    findings.push(REACHED_OK.finding_with([&to_us().filter(|link| link.reachable).count()]));
+    findings.push(REACHED_OK.with([&to_us().filter(|link| link.reachable).count()]));
     // The other direction works, so neither that node nor the link is down.
     let we_reach =
         |node| cluster.links.iter().any(|link| (link.from, link.to, link.reachable) == (cluster.own_id, node, true));
     let failing = to_us().filter(|link| !link.reachable && link.state_age >= ONE_WAY_AFTER && we_reach(link.from));
-    findings.extend(failing.map(|link| REACHED_NOT.finding_with([&cluster.name_of(link.from)])));
+    findings.extend(failing.map(|link| REACHED_NOT.with([&cluster.name_of(link.from)])));
 }
 
 fn check_cut_links(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
-    findings.push(LINKS_OK.finding_with([]));
+    findings.push(LINKS_OK.finding());
     let is_heard = |node| cluster.member(node).is_some_and(|member| member.is_heard);
     // The last reports of a frozen node can make its links look cut.
     for (link, is_mutual) in
@@ -228,7 +224,7 @@ fn check_cut_links(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
         let is_called =
             |node| cluster.links.iter().any(|it| it.to == node && it.reachable && it.route == RouteKind::Direct);
         let (caller, called) = if is_mutual && !is_called(to) && is_called(from) { (to, from) } else { (from, to) };
-        let cut = if is_mutual { LINK_CUT } else { LINK_HALF_CUT }.finding_with([
+        let cut = if is_mutual { LINK_CUT } else { LINK_HALF_CUT }.with([
             &cluster.name_of(from),
             &cluster.name_of(to),
             &link.state_age.as_secs(),
@@ -242,7 +238,7 @@ fn check_cut_links(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
             Some(own.from) == cluster.leader && !own.reachable && [[from, to], [to, from]].contains(&[own.from, own.to])
         };
         let stranded = cluster.links.iter().find(is_lost).map(|own| own.to);
-        findings.push(stranded.map_or(cut.clone(), |node| cut.about_subject(node, &cluster.name_of(node))));
+        findings.push(stranded.map_or(cut.clone(), |node| cut.about(node, &cluster.name_of(node))));
     }
 }
 
@@ -268,23 +264,16 @@ fn check_clocks(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
         // The part of the offset that latency could explain does not count.
         let certain = Duration::from_millis(offset_ms.unsigned_abs()).saturating_sub(uncertainty);
         widest = widest.max(Some(certain));
+        let name = &member.name;
         if certain > limit {
-            findings.push(
-                CLOCK_OFF
-                    .finding_with([&member.name, &offset_ms, &limit.as_millis()])
-                    .about_subject(member.id, &member.name),
-            );
+            findings.push(CLOCK_OFF.with([name, &offset_ms, &limit.as_millis()]).about(member.id, name));
         } else if certain > (limit / 2).min(CLOCK_DRIFT_MAX) {
-            findings.push(CLOCK_DRIFTS.finding_with([&member.name, &offset_ms]).about_subject(member.id, &member.name));
+            findings.push(CLOCK_DRIFTS.with([name, &offset_ms]).about(member.id, name));
         }
     }
     let count = 1 + cluster.members.iter().filter(|member| member.clock.is_some()).count();
-    findings.push(
-        widest.map_or(CLOCK_UNKNOWN.finding_with([]), |widest| CLOCK_OK.finding_with([&count, &widest.as_millis()])),
-    );
-    findings.extend(
-        cluster.time_ahead.map(|ahead| TIME_AHEAD.finding_with([&ahead.amount_text(), &ahead.format_catch_up_time()])),
-    );
+    findings.push(widest.map_or(CLOCK_UNKNOWN.finding(), |widest| CLOCK_OK.with([&count, &widest.as_millis()])));
+    findings.extend(cluster.time_ahead.map(|it| TIME_AHEAD.with([&it.amount_text(), &it.format_catch_up_time()])));
 }
 
 /// Finds why this node takes no part in the cluster, and which peers it refuses. `consensus` decides both.
@@ -295,15 +284,15 @@ fn check_suspension_and_refusals(cluster: &ClusterFacts, findings: &mut Vec<Find
         false => text!("service-start-nodes-switched-off", keep = cluster.name_of(keep), cluster = cluster.name),
     };
     findings.push(match &cluster.suspension {
-        None => IDENTITY_OK.finding_with([]),
-        Some(Suspension::Twice { address }) => TWIN_RUNS.finding_with([address]),
-        Some(Suspension::Outvoted) => OUTVOTED.finding_with([]),
+        None => IDENTITY_OK.finding(),
+        Some(Suspension::Twice { address }) => TWIN_RUNS.with([address]),
+        Some(Suspension::Outvoted) => OUTVOTED.finding(),
         Some(Suspension::RolledBack(rolled_back)) => {
             let remedy = rejoin(cluster.own_id, rolled_back.told_by);
             match rolled_back.lacks {
-                LostData::Start => OLD_COPY_STARTED.finding_with([&remedy]),
-                LostData::Entries { had, has } => OLD_COPY_ENDS_EARLY.finding_with([&has, &had, &remedy]),
-                LostData::Vote => OLD_COPY_LACKS_VOTE.finding_with([&remedy]),
+                LostData::Start => OLD_COPY_STARTED.with([&remedy]),
+                LostData::Entries { had, has } => OLD_COPY_ENDS_EARLY.with([&has, &had, &remedy]),
+                LostData::Vote => OLD_COPY_LACKS_VOTE.with([&remedy]),
             }
         }
     });
@@ -311,10 +300,8 @@ fn check_suspension_and_refusals(cluster: &ClusterFacts, findings: &mut Vec<Find
         let name = cluster.name_of(refused.node);
         let at = &refused.address;
         findings.push(match &refused.objection {
-            Objection::RolledBack(_) => {
-                OLD_COPY_REFUSED.finding_with([&name, at, &rejoin(refused.node, cluster.own_id)])
-            }
-            Objection::Twice { address } => TWIN_REFUSED.finding_with([&name, &address, &at]),
+            Objection::RolledBack(_) => OLD_COPY_REFUSED.with([&name, at, &rejoin(refused.node, cluster.own_id)]),
+            Objection::Twice { address } => TWIN_REFUSED.with([&name, &address, &at]),
         });
     }
 }

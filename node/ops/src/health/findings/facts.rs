@@ -107,11 +107,12 @@ impl NodeFacts {
         let mut stores = plantao_node_rules::ops::members::rows::chunk_stores(view, None, PAGE_ROWS_MAX)?;
         stores.retain(|(_, row)| row.retired_at.is_none());
         let own_store = stores.iter().find(|(node, _)| node.get() == status.node).map(|(_, row)| row);
-        let shared = stores
-            .iter()
-            .filter(|(node, row)| node.get() != status.node && own_store.is_some_and(|own| own.disk == row.disk));
+        let others = stores.iter().filter(|(node, _)| node.get() != status.node);
+        let shared = others.filter(|(_, row)| own_store.is_some_and(|own| own.disk == row.disk));
         // While its disk is bad, this node forwards its web app's calls, so it cannot tell whether the web app is silent.
         let hears_web_apps = consensus.disk_fault(status.node).is_none();
+        let failures = components.tasks.recent_failures();
+        let row_count = requests.state().row_count();
         Ok(Self {
             settings: Arc::clone(&survey.settings),
             now_seconds: now_ms / 1_000,
@@ -146,11 +147,7 @@ impl NodeFacts {
             log: LogFacts {
                 entries_since_snapshot: status.applied_index.saturating_sub(status.snapshot_index),
                 entries_kept: status.applied_index.saturating_sub(status.purged_index),
-                snapshot_distance: entries_between_snapshots(
-                    survey.settings.snapshot_entries,
-                    requests.state().row_count(),
-                    status.node,
-                ),
+                snapshot_distance: entries_between_snapshots(survey.settings.snapshot_entries, row_count, status.node),
                 is_snapshot_damaged: components.snapshots.is_damaged(),
             },
             archive: ArchiveFacts {
@@ -161,12 +158,7 @@ impl NodeFacts {
             web_apps: components.web_apps.states().len(),
             silent_web_apps: if hears_web_apps { components.web_apps.silent_addresses() } else { Vec::new() },
             unstartable_web_apps: components.web_apps.unstartable_addresses(),
-            failed_tasks: components
-                .tasks
-                .recent_failures()
-                .into_iter()
-                .map(|(task, failed)| (task.name(), failed.times))
-                .collect(),
+            failed_tasks: failures.into_iter().map(|(task, failed)| (task.name(), failed.times)).collect(),
             unreached_monitor: components.claims.mail_check().unreached_monitor(),
         })
     }
@@ -228,10 +220,8 @@ pub(super) struct MemberFacts {
 }
 
 impl ClusterFacts {
-    pub(super) fn collect(
-        FindingParts { requests, components, outages, survey, .. }: &FindingParts,
-        status: &RaftStatus,
-    ) -> Result<Self, Error> {
+    pub(super) fn collect(parts: &FindingParts, status: &RaftStatus) -> Result<Self, Error> {
+        let FindingParts { requests, components, outages, survey, .. } = parts;
         let consensus = requests.consensus();
         let claims = &components.claims;
         let condition = outages.availability();
@@ -243,7 +233,7 @@ impl ClusterFacts {
         let member = |one: &MemberStatus| {
             let description = nodes.iter().find(|(node, _)| node.get() == one.id).map(|(_, row)| &row.description);
             let checks = claims.self_checks_of(status, one.id);
-            let is_silent = consensus.reachability().silent_for(one.id).is_some();
+            let is_silent = links::is_silent(consensus, one.id);
             let answers = one.id == status.node
                 || links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, one.id, true));
             let keeps_up = checks.is_none_or(|checks| checks.has(SelfCheck::CanStore));

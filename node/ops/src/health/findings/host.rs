@@ -13,17 +13,6 @@ use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// File systems by the numbers of `statfs(2)`.
-const MEMORY_FILE_SYSTEMS: &[(u64, &str)] = &[(0x0102_1994, "tmpfs"), (0x8584_58f6, "ramfs")];
-const NETWORK_FILE_SYSTEMS: &[(u64, &str)] = &[
-    (0x6969, "nfs"),
-    (0xff53_4d42, "cifs"),
-    (0xfe53_4d42, "smb"),
-    (0x0102_1997, "9p"),
-    (0x6573_5546, "fuse"),
-    (0x00c3_6400, "ceph"),
-    (0x0bd0_0bd0, "lustre"),
-];
 /// The number of synced writes that are timed. The median counts.
 const SYNCS: usize = 5;
 /// One disk page, which is what the log writes for a small entry.
@@ -83,7 +72,7 @@ pub(super) struct RootCertificates {
 pub(super) fn inspect_volume(path: &Path) -> Result<Volume, String> {
     let statfs = |error: rustix::io::Errno| io::Error::from(error).to_string();
     let figures = rustix::fs::statvfs(path).map_err(statfs)?;
-    // The number is signed on some architectures and not on others; its lower half is what the tables have.
+    // The number is signed on some architectures and not on others; its lower half is what `volume_kind_of` lists.
     let kind = rustix::fs::statfs(path).map_err(statfs)?.f_type as u64 & 0xffff_ffff;
     Ok(Volume {
         available_bytes: plantao_node_raft::disk_space_monitor::usable_bytes(&figures),
@@ -132,11 +121,18 @@ pub fn disk_fault(directory: &Path) -> Option<DiskFault> {
     (volume.available_bytes < FULL_BYTES_MAX).then_some(DiskFault::Full)
 }
 
+/// File systems by the numbers of `statfs(2)`.
 fn volume_kind_of(number: u64) -> VolumeKind {
-    let named = |table: &[(u64, &'static str)]| table.iter().find(|(of, _)| *of == number).map(|(_, name)| *name);
-    match (named(MEMORY_FILE_SYSTEMS), named(NETWORK_FILE_SYSTEMS)) {
-        (Some(name), _) => VolumeKind::Memory(name),
-        (_, Some(name)) => VolumeKind::Network(name),
+    match number {
+        0x0102_1994 => VolumeKind::Memory("tmpfs"),
+        0x8584_58f6 => VolumeKind::Memory("ramfs"),
+        0x6969 => VolumeKind::Network("nfs"),
+        0xff53_4d42 => VolumeKind::Network("cifs"),
+        0xfe53_4d42 => VolumeKind::Network("smb"),
+        0x0102_1997 => VolumeKind::Network("9p"),
+        0x6573_5546 => VolumeKind::Network("fuse"),
+        0x00c3_6400 => VolumeKind::Network("ceph"),
+        0x0bd0_0bd0 => VolumeKind::Network("lustre"),
         _ => VolumeKind::Disk,
     }
 }
@@ -185,10 +181,8 @@ pub(super) fn inspect_key_sources(slots: &[(&'static str, SlotSource)], data_dir
         SlotSource::PassphraseFile(path) | SlotSource::KeyFile(path) => KeyFolder::of_key_file(path).is_some(),
         SlotSource::Process | SlotSource::Credential(_) => false,
     };
-    slots
-        .iter()
-        .map(|(slot, source)| KeySource { slot, file: look(source), is_in_key_store: is_in_key_store(source) })
-        .collect()
+    let inspect = |slot, source| KeySource { slot, file: look(source), is_in_key_store: is_in_key_store(source) };
+    slots.iter().map(|(slot, source)| inspect(*slot, source)).collect()
 }
 
 /// The roots of trust in a PEM file.

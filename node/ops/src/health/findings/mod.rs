@@ -133,9 +133,8 @@ impl FindingsReport {
     /// Returns the results for `doctor` on `node`.
     pub(crate) fn doctor_checks(&self, node: u64, more: &[Finding]) -> Vec<Check> {
         let is_ours = |one: &&Finding| one.kind.scope != Scope::Unspecified || one.node == node;
-        let mut checks = Vec::from_iter(
-            without_contradicted_passes(self.all.iter().chain(more).filter(is_ours)).filter_map(Finding::check),
-        );
+        let results = without_contradicted_passes(self.all.iter().chain(more).filter(is_ours));
+        let mut checks = Vec::from_iter(results.filter_map(Finding::check));
         checks.sort_by(|one, other| one.id.cmp(&other.id));
         checks
     }

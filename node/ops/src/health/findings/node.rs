@@ -100,7 +100,7 @@ kinds! {
 
 pub(super) fn check_node(node: &NodeFacts, findings: &mut Vec<Finding>) {
     findings.extend(node.unserved.clone());
-    findings.extend(node.clock_behind.map(|behind| CLOCK_BEHIND.finding_with([&(behind.as_secs() / 60)])));
+    findings.extend(node.clock_behind.map(|behind| CLOCK_BEHIND.with([&(behind.as_secs() / 60)])));
     findings.extend([
         check_certificate_expiry(node),
         check_peer_listen_address(node),
@@ -110,12 +110,12 @@ pub(super) fn check_node(node: &NodeFacts, findings: &mut Vec<Finding>) {
     for check in [check_certificate_files, check_root_key, check_media, check_images, check_outbox, check_archive] {
         check(node, findings);
     }
-    findings.extend(node.log.is_snapshot_damaged.then(|| SNAPSHOT_DAMAGED.finding_with([])));
-    findings.push(PAGES_OK.finding_with([&node.web_apps]));
-    findings.extend(node.silent_web_apps.iter().map(|address| PAGE_SILENT.finding_with([address])));
-    findings.extend(node.unstartable_web_apps.iter().map(|address| PAGE_WOULD_NOT_START.finding_with([address])));
-    findings.extend(node.failed_tasks.iter().map(|(task, count)| TASK_FAILED.finding_with([task, count])));
-    findings.extend(node.unreached_monitor.iter().map(|address| MONITOR_UNREACHED.finding_with([address])));
+    findings.extend(node.log.is_snapshot_damaged.then(|| SNAPSHOT_DAMAGED.finding()));
+    findings.push(PAGES_OK.with([&node.web_apps]));
+    findings.extend(node.silent_web_apps.iter().map(|address| PAGE_SILENT.with([address])));
+    findings.extend(node.unstartable_web_apps.iter().map(|address| PAGE_WOULD_NOT_START.with([address])));
+    findings.extend(node.failed_tasks.iter().map(|(task, count)| TASK_FAILED.with([task, count])));
+    findings.extend(node.unreached_monitor.iter().map(|address| MONITOR_UNREACHED.with([address])));
 }
 
 /// The last third of a certificate's life is for renewing it. The limits are shares, because some certificates live only for days.
@@ -124,98 +124,88 @@ fn check_certificate_expiry(NodeFacts { certificate, now_seconds, .. }: &NodeFac
     let days = left / DAY_SECONDS;
     let third = certificate.not_after.saturating_sub(certificate.renewal_due);
     match left {
-        ..0 => CERTIFICATE_EXPIRED.finding_with([]),
-        _ if !certificate.is_renewal_due(*now_seconds) => CERTIFICATE_OK.finding_with([&days]),
-        _ if left < third / 2 => CERTIFICATE_ENDS_SOON.finding_with([&days]),
-        _ => CERTIFICATE_ENDS.finding_with([&days]),
+        ..0 => CERTIFICATE_EXPIRED.finding(),
+        _ if !certificate.is_renewal_due(*now_seconds) => CERTIFICATE_OK.with([&days]),
+        _ if left < third / 2 => CERTIFICATE_ENDS_SOON.with([&days]),
+        _ => CERTIFICATE_ENDS.with([&days]),
     }
 }
 
 fn check_certificate_files(NodeFacts { certificate, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
-    findings.push(
-        certificate.failure.as_ref().map_or(RELOAD_OK.finding_with([]), |why| CERTIFICATE_UNUSED.finding_with([why])),
-    );
-    findings.extend(certificate.revoked.then(|| CERTIFICATE_REVOKED.finding_with([])));
-    findings.extend(
-        certificate
-            .list_failure
-            .iter()
-            .map(|failure| REVOCATIONS_FAIL.finding_with([&error_chain_text(failure.as_ref())])),
-    );
+    findings.push(certificate.failure.as_ref().map_or(RELOAD_OK.finding(), |why| CERTIFICATE_UNUSED.with([why])));
+    findings.extend(certificate.revoked.then(|| CERTIFICATE_REVOKED.finding()));
+    findings
+        .extend(certificate.list_failure.iter().map(|why| REVOCATIONS_FAIL.with([&error_chain_text(why.as_ref())])));
 }
 
 fn check_peer_listen_address(NodeFacts { settings: setup, .. }: &NodeFacts) -> Finding {
     let (listened, advertised) = (&setup.peer_listen, &setup.peer_address);
     let (host, port) = advertised.rsplit_once(':').unwrap_or((advertised, ""));
     let host = host.trim_matches(['[', ']']);
-    if host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback()) {
-        LISTEN_OK.finding_with([listened, advertised])
-    } else if listened.ip().is_loopback() {
-        LISTEN_LOOPBACK.finding_with([listened, advertised])
-    } else if port != listened.port().to_string() {
-        LISTEN_PORT.finding_with([&listened.port(), &port])
+    let is_remote = host != "localhost" && !host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
+    if is_remote && listened.ip().is_loopback() {
+        LISTEN_LOOPBACK.with([listened, advertised])
+    } else if is_remote && port != listened.port().to_string() {
+        LISTEN_PORT.with([&listened.port(), &port])
     } else {
-        LISTEN_OK.finding_with([listened, advertised])
+        LISTEN_OK.with([listened, advertised])
     }
 }
 
 fn check_root_key(node: &NodeFacts, findings: &mut Vec<Finding>) {
     match (node.is_unit, node.is_sealed) {
-        _ if node.has_missed_rotation => {
-            findings.extend([MISSED_ROTATION.finding_with([]), SEALED.finding_with([]).into_hidden()])
-        }
-        (true, true) => findings.push(SEALED.finding_with([])),
-        (true, false) => findings.push(SEAL_OK.finding_with([])),
-        (false, _) => findings.push(SEAL_KEYLESS.finding_with([])),
+        _ if node.has_missed_rotation => findings.extend([MISSED_ROTATION.finding(), SEALED.finding().into_hidden()]),
+        (true, true) => findings.push(SEALED.finding()),
+        (true, false) => findings.push(SEAL_OK.finding()),
+        (false, _) => findings.push(SEAL_KEYLESS.finding()),
     }
 }
 
 fn check_media(NodeFacts { settings: setup, images, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
     // `plantao bench` asks for this result, and writes only where every node has it.
     if setup.simulated_media {
-        findings.push(MEDIA_SIMULATED.finding_with([]));
+        findings.push(MEDIA_SIMULATED.finding());
     } else {
-        findings.extend(images.shared_with.iter().map(|name| MEDIA_SHARED.finding_with([name])));
+        findings.extend(images.shared_with.iter().map(|name| MEDIA_SHARED.with([name])));
     }
     findings.push(match &images.registered_medium {
-        None => MEDIA_UNKNOWN.finding_with([]),
-        Some(registered) if *registered != setup.medium => MEDIA_OTHER.finding_with([&setup.medium, registered]),
-        Some(_) => MEDIA_OK.finding_with([]),
+        None => MEDIA_UNKNOWN.finding(),
+        Some(registered) if *registered != setup.medium => MEDIA_OTHER.with([&setup.medium, registered]),
+        Some(_) => MEDIA_OK.finding(),
     });
 }
 
 fn check_images(NodeFacts { settings: setup, images, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
     findings.push(match (&images.missing, images.directory) {
-        (Some(path), _) => CHUNK_DIRECTORY_MISSING.finding_with([&path.display()]),
-        (None, None) => NO_CHUNK_DIRECTORY.finding_with([]),
-        (None, Some(directory)) => CHUNKS_OK.finding_with([&directory.chunks]),
+        (Some(path), _) => CHUNK_DIRECTORY_MISSING.with([&path.display()]),
+        (None, None) => NO_CHUNK_DIRECTORY.finding(),
+        (None, Some(directory)) => CHUNKS_OK.with([&directory.chunks]),
     });
     let days = |time: Duration| time.as_secs() / DAY_SECONDS.unsigned_abs();
     let oldest = images.directory.filter(|it| it.chunks > 0).map(|it| it.oldest_check_age).unwrap_or_default();
     let limit = setup.scrub_interval.saturating_mul(3) / 2;
     findings.push(if oldest > limit {
-        SCRUB_LATE.finding_with([&days(oldest), &days(limit)])
+        SCRUB_LATE.with([&days(oldest), &days(limit)])
     } else {
-        SCRUB_OK.finding_with([&days(oldest)])
+        SCRUB_OK.with([&days(oldest)])
     });
-    findings
-        .extend(images.found_bad_lately.then(|| BAD_CHUNKS.finding_with([&images.directory.map_or(0, |it| it.bad)])));
-    findings.extend((images.without_source > 0).then(|| CHUNKS_WITHOUT_SOURCE.finding_with([&images.without_source])));
+    findings.extend(images.found_bad_lately.then(|| BAD_CHUNKS.with([&images.directory.map_or(0, |it| it.bad)])));
+    findings.extend((images.without_source > 0).then(|| CHUNKS_WITHOUT_SOURCE.with([&images.without_source])));
 }
 
 fn check_audit_journal(node: &NodeFacts) -> Finding {
     match node.journal_waiting {
-        _ if node.is_journal_broken => JOURNAL_BROKEN.finding_with([]),
-        count @ ..=JOURNAL_WAITING_MAX => JOURNAL_OK.finding_with([&count]),
-        count => JOURNAL_WAITS.finding_with([&count]),
+        _ if node.is_journal_broken => JOURNAL_BROKEN.finding(),
+        count @ ..=JOURNAL_WAITING_MAX => JOURNAL_OK.with([&count]),
+        count => JOURNAL_WAITS.with([&count]),
     }
 }
 
 fn check_snapshot_lag(NodeFacts { log, .. }: &NodeFacts) -> Finding {
     if log.entries_since_snapshot > log.snapshot_distance.saturating_mul(2) {
-        return SNAPSHOT_LATE.finding_with([&log.entries_since_snapshot, &log.snapshot_distance]);
+        return SNAPSHOT_LATE.with([&log.entries_since_snapshot, &log.snapshot_distance]);
     }
-    SNAPSHOT_OK.finding_with([&log.entries_since_snapshot, &log.entries_kept])
+    SNAPSHOT_OK.with([&log.entries_since_snapshot, &log.entries_kept])
 }
 
 fn check_outbox(node: &NodeFacts, findings: &mut Vec<Finding>) {
@@ -223,28 +213,24 @@ fn check_outbox(node: &NodeFacts, findings: &mut Vec<Finding>) {
     // A node that is alone is never cut off, and a spare node is no fault while every unit has one.
     let is_needed = !node.is_alone && !outbox.units_without_node.is_empty();
     findings.push(match outbox.state {
-        OutboxState::Ready | OutboxState::Accepting => OUTBOX_OK.finding_with([&outbox.home_unit]),
-        OutboxState::Full | OutboxState::CutOffTooLong => OUTBOX_CLOSED.finding_with([]),
-        OutboxState::Sealed if !node.is_sealed => OUTBOX_UNREAD.finding_with([]),
+        OutboxState::Ready | OutboxState::Accepting => OUTBOX_OK.with([&outbox.home_unit]),
+        OutboxState::Full | OutboxState::CutOffTooLong => OUTBOX_CLOSED.finding(),
+        OutboxState::Sealed if !node.is_sealed => OUTBOX_UNREAD.finding(),
         OutboxState::NoUnit if node.is_unit && is_needed => {
-            OUTBOX_NO_UNIT.finding_with([&outbox.units_without_node.join(", ")])
+            OUTBOX_NO_UNIT.with([&outbox.units_without_node.join(", ")])
         }
         OutboxState::NoUnit | OutboxState::TurnedOff | OutboxState::Sealed | OutboxState::RolledBack => {
-            OUTBOX_NONE.finding_with([])
+            OUTBOX_NONE.finding()
         }
     });
-    findings.extend((outbox.mirror == MirrorState::Failing).then(|| MIRROR_FAILS.finding_with([])));
-    findings.extend(
-        (outbox.requests + outbox.files > 0).then(|| UNDELIVERED_WORK.finding_with([&outbox.requests, &outbox.files])),
-    );
+    findings.extend((outbox.mirror == MirrorState::Failing).then(|| MIRROR_FAILS.finding()));
+    let has_work = outbox.requests + outbox.files > 0;
+    findings.extend(has_work.then(|| UNDELIVERED_WORK.with([&outbox.requests, &outbox.files])));
 }
 
 fn check_archive(NodeFacts { archive, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
-    match archive.state {
-        Archive::Paused => findings.push(ARCHIVE_PAUSED.finding_with([])),
-        Archive::Failing => findings.push(ARCHIVE_FAILS.finding_with([])),
-        Archive::Starting | Archive::Running | Archive::Disabled => {}
-    }
-    findings.extend(archive.has_lost_files.then(|| ARCHIVE_LOST.finding_with([])));
-    findings.extend(archive.is_over_limit.then(|| ARCHIVE_TOO_LARGE.finding_with([])));
+    findings.extend((archive.state == Archive::Paused).then(|| ARCHIVE_PAUSED.finding()));
+    findings.extend((archive.state == Archive::Failing).then(|| ARCHIVE_FAILS.finding()));
+    findings.extend(archive.has_lost_files.then(|| ARCHIVE_LOST.finding()));
+    findings.extend(archive.is_over_limit.then(|| ARCHIVE_TOO_LARGE.finding()));
 }

@@ -66,9 +66,9 @@ kinds! {
 pub(super) fn check_replicated_state(requests: &Requests, findings: &mut Vec<Finding>) -> Result<(), Error> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
-    findings.extend(is_purge_overdue(requests)?.then(|| PURGE_OVERDUE.finding_with([])));
+    findings.extend(is_purge_overdue(requests)?.then(|| PURGE_OVERDUE.finding()));
     let emergencies = People::new(requests).unreviewed_emergencies()?.len();
-    findings.extend((emergencies > 0).then(|| EMERGENCIES.finding_with([&emergencies])));
+    findings.extend((emergencies > 0).then(|| EMERGENCIES.with([&emergencies])));
     if !requests.consensus().is_leader() {
         return Ok(());
     }
@@ -76,10 +76,9 @@ pub(super) fn check_replicated_state(requests: &Requests, findings: &mut Vec<Fin
     check_backups(view, now, findings)?;
     status::check_computer_backups(requests, findings)?;
     findings.extend(import_sources::import_faults(requests)?);
-    findings.extend(
-        units::pending_counts_by_unit(view)?.iter().map(|(unit, count)| PENDING_ITEMS.finding_with([unit, count])),
-    );
-    findings.extend(overdue_notices(requests).map(|count| NOTICES_WAIT.finding_with([&count])));
+    let pending = units::pending_counts_by_unit(view)?;
+    findings.extend(pending.iter().map(|(unit, count)| PENDING_ITEMS.with([unit, count])));
+    findings.extend(overdue_notices(requests).map(|count| NOTICES_WAIT.with([&count])));
     Ok(())
 }
 
@@ -100,25 +99,22 @@ fn check_keys(view: &dyn View, now: ClusterTime, findings: &mut Vec<Finding>) ->
         (is_erasure_list_unconfirmed(view)?, ERASURES_UNCHECKED),
         (!people_with_exposed_authenticator(view)?.is_empty(), OLD_AUTHENTICATORS),
     ];
-    findings.extend(checks.into_iter().filter(|(is_so, _)| *is_so).map(|(_, kind)| kind.finding_with([])));
+    findings.extend(checks.into_iter().filter(|(is_so, _)| *is_so).map(|(_, kind)| kind.finding()));
     Ok(())
 }
 
 fn check_backups(view: &dyn View, now: ClusterTime, findings: &mut Vec<Finding>) -> Result<(), Error> {
-    findings.extend(rows::awaits_image_restore(view)?.then(|| IMAGES_AWAITED.finding_with([])));
+    findings.extend(rows::awaits_image_restore(view)?.then(|| IMAGES_AWAITED.finding()));
     let copies = BackupCopy::read_all(view, now)?;
     for copy in &copies {
         let name = copy.display_name(&copies);
         findings.extend(copy.fault_findings(&name));
-        findings.extend(copy.plugged_too_long_ms().map(|ms| DISK_STAYS_PLUGGED.finding_with([&name, &(ms / HOUR_MS)])));
+        findings.extend(copy.plugged_too_long_ms().map(|ms| DISK_STAYS_PLUGGED.with([&name, &(ms / HOUR_MS)])));
     }
     let drills = rows::drills(view, DRILLS_READ_MAX)?;
     for scenario in DrillScenario::ALL {
-        findings.extend(
-            LatestDrillResults::from_drills(scenario, &drills)
-                .failed
-                .map(|number| DRILL_FAILED.finding_with([&number, &scenario.name()])),
-        );
+        let failed = LatestDrillResults::from_drills(scenario, &drills).failed;
+        findings.extend(failed.map(|number| DRILL_FAILED.with([&number, &scenario.name()])));
     }
     Ok(())
 }
@@ -126,10 +122,8 @@ fn check_backups(view: &dyn View, now: ClusterTime, findings: &mut Vec<Finding>)
 /// How many notices wait for the current mail server, if the oldest has waited too long.
 fn overdue_notices(requests: &Requests) -> Option<usize> {
     let view = &**requests.state();
-    let mut outbox = active_mail_settings(view)
-        .ok()
-        .filter(|mail| !mail.server.is_empty())
-        .and_then(|_| rows::unsent_notices(view).ok())?;
+    active_mail_settings(view).ok().filter(|mail| !mail.server.is_empty())?;
+    let mut outbox = rows::unsent_notices(view).ok()?;
     // The usual reason to replace a server is that it is gone.
     outbox.retain(|notice| notice.former_mail.is_none());
     mail_check::is_notice_overdue(outbox.first()?, requests.consensus().cluster_time()).then_some(outbox.len())

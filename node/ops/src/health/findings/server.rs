@@ -1,7 +1,7 @@
 //! Checks the server around the node: its disks, key files, root certificates, memory and name servers. The functions are pure.
 
 use super::encryption::Encryption;
-use super::host::{Volume, VolumeKind};
+use super::host::VolumeKind;
 use super::survey::{HostFacts, LatencyProbes, ServerFacts};
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::transport::dns::LookupStatus;
@@ -111,7 +111,7 @@ fn format_bytes(bytes: u64) -> String {
 fn check_data_disk_space(server: &HostFacts) -> Finding {
     let (free, total) = match &server.data {
         Ok(volume) => (volume.available_bytes, volume.total_bytes),
-        Err(why) => return SPACE_UNKNOWN.finding_with([why]),
+        Err(why) => return SPACE_UNKNOWN.with([why]),
     };
     let percent = (u128::from(free) * 100 / u128::from(total.max(1))).try_into().unwrap_or(100);
     let kind = match percent {
@@ -120,41 +120,34 @@ fn check_data_disk_space(server: &HostFacts) -> Finding {
         SPACE_OUT_PERCENT.. => SPACE_LOW,
         _ => SPACE_OUT,
     };
-    kind.finding_with([&percent, &format_bytes(free)])
+    kind.with([&percent, &format_bytes(free)])
 }
 
 fn check_image_space(facts: &ServerFacts) -> Finding {
     let (free, reserve) = match &facts.server.images {
         Ok(volume) => (volume.available_bytes, facts.image_reserve_bytes),
-        Err(why) => return IMAGE_SPACE_UNKNOWN.finding_with([why]),
+        Err(why) => return IMAGE_SPACE_UNKNOWN.with([why]),
     };
-    let kind = if free <= reserve {
-        IMAGE_SPACE_OUT
-    } else if free / 2 <= reserve {
-        IMAGE_SPACE_LOW
-    } else {
-        IMAGE_SPACE_OK
+    let kind = match free {
+        _ if free <= reserve => IMAGE_SPACE_OUT,
+        _ if free / 2 <= reserve => IMAGE_SPACE_LOW,
+        _ => IMAGE_SPACE_OK,
     };
-    kind.finding_with([&format_bytes(free), &format_bytes(reserve)])
+    kind.with([&format_bytes(free), &format_bytes(reserve)])
 }
 
 fn check_mounts(server: &HostFacts) -> Finding {
-    let is_read_only = |volume: &Result<Volume, String>| volume.as_ref().is_ok_and(|volume| volume.read_only);
-    if is_read_only(&server.data) {
-        MOUNT_READ_ONLY.finding_with([&"data"])
-    } else if is_read_only(&server.images) {
-        MOUNT_READ_ONLY.finding_with([&"image"])
-    } else {
-        MOUNT_OK.finding_with([])
-    }
+    let volumes = [("data", &server.data), ("image", &server.images)];
+    let read_only = volumes.iter().find(|(_, volume)| volume.as_ref().is_ok_and(|volume| volume.read_only));
+    read_only.map_or_else(|| MOUNT_OK.finding(), |(directory, _)| MOUNT_READ_ONLY.with([directory]))
 }
 
 fn check_disk(server: &HostFacts) -> Finding {
     match server.data.as_ref().map(|volume| &volume.kind) {
-        Ok(VolumeKind::Memory(system)) => DISK_MEMORY.finding_with([system]),
-        Ok(VolumeKind::Network(system)) => DISK_NETWORK.finding_with([system]),
-        Ok(VolumeKind::Disk) => DISK_OK.finding_with([]),
-        Err(why) => DISK_UNKNOWN.finding_with([why]),
+        Ok(VolumeKind::Memory(system)) => DISK_MEMORY.with([system]),
+        Ok(VolumeKind::Network(system)) => DISK_NETWORK.with([system]),
+        Ok(VolumeKind::Disk) => DISK_OK.finding(),
+        Err(why) => DISK_UNKNOWN.with([why]),
     }
 }
 
@@ -162,78 +155,74 @@ fn check_sync_latency(probes: &LatencyProbes) -> Option<Finding> {
     Some(match probes.sync.as_ref()? {
         Ok(took) => {
             let kind = if *took > SYNC_TIME_MAX { SYNC_SLOW } else { SYNC_OK };
-            kind.finding_with([&format!("{:.1}", took.as_secs_f64() * 1_000.0)])
+            kind.with([&format!("{:.1}", took.as_secs_f64() * 1_000.0)])
         }
-        Err(why) => SYNC_FAILED.finding_with([why]),
+        Err(why) => SYNC_FAILED.with([why]),
     })
 }
 
 fn check_dns(probes: &LatencyProbes, findings: &mut Vec<Finding>) {
-    findings.push(NAMES_OK.finding_with([&probes.lookups.len()]));
+    findings.push(NAMES_OK.with([&probes.lookups.len()]));
     findings.extend(probes.lookups.iter().filter_map(|(name, lookup)| match lookup {
         LookupStatus::Answered(took) if *took <= LOOKUP_TIME_MAX => None,
-        LookupStatus::Answered(_) | LookupStatus::Waiting(_) => Some(NAMES_SLOW.finding_with([name])),
-        LookupStatus::Failed => Some(NAMES_FAIL.finding_with([name])),
+        LookupStatus::Answered(_) | LookupStatus::Waiting(_) => Some(NAMES_SLOW.with([name])),
+        LookupStatus::Failed => Some(NAMES_FAIL.with([name])),
     }));
 }
 
 fn check_roots(facts: &ServerFacts, findings: &mut Vec<Finding>) {
     let roots = match &facts.server.roots {
         Ok(roots) => roots,
-        Err(why) => return findings.push(ROOTS_UNKNOWN.finding_with([why])),
+        Err(why) => return findings.push(ROOTS_UNKNOWN.with([why])),
     };
     findings.push(match roots.last_not_after.saturating_sub(facts.now_seconds).div_euclid(DAY_SECONDS) {
-        ..0 => ROOTS_OVER.finding_with([]),
-        days @ 0..ROOT_DAYS_MIN => ROOTS_END.finding_with([&days]),
-        days => ROOTS_OK.finding_with([&roots.count, &days]),
+        ..0 => ROOTS_OVER.finding(),
+        days @ 0..ROOT_DAYS_MIN => ROOTS_END.with([&days]),
+        days => ROOTS_OK.with([&roots.count, &days]),
     });
-    findings.extend((roots.count > 1).then(|| SEVERAL_ROOTS.finding_with([])));
+    findings.extend((roots.count > 1).then(|| SEVERAL_ROOTS.finding()));
 }
 
 fn check_key_files(ServerFacts { server, is_unit, .. }: &ServerFacts, findings: &mut Vec<Finding>) {
-    findings.push(if server.is_locked() {
-        KEYS_LOCKED.finding_with([])
-    } else {
-        KEYS_OK.finding_with([&server.keys.len()])
-    });
+    findings.push(if server.is_locked() { KEYS_LOCKED.finding() } else { KEYS_OK.with([&server.keys.len()]) });
     let with_data = if *is_unit { KEYS_WITH_DATA } else { OFF_SITE_KEY_WITH_DATA };
     // The off-site node reads no root key, whatever its settings say.
     for source in server.keys.iter().filter(|source| *is_unit || source.slot != "root") {
         let slot = &source.slot;
         findings.extend(match source.file {
-            None if source.is_in_key_store => Some(KEYS_CLOSED.finding_with([slot])),
-            None => Some(KEYS_MISSING.finding_with([slot])),
+            None if source.is_in_key_store => Some(KEYS_CLOSED.with([slot])),
+            None => Some(KEYS_MISSING.with([slot])),
             Some(file) if file.mode & 0o077 != 0 => {
-                Some(KEYS_EXPOSED.finding_with([slot, &format!("{:03o}", file.mode & 0o777)]))
+                Some(KEYS_EXPOSED.with([slot, &format!("{:03o}", file.mode & 0o777)]))
             }
-            Some(file) => (file.is_on_data_volume && !source.is_in_key_store).then(|| with_data.finding_with([slot])),
+            Some(file) => (file.is_on_data_volume && !source.is_in_key_store).then(|| with_data.with([slot])),
         });
     }
 }
 
 fn check_memory(server: &HostFacts) -> Finding {
     match (server.insufficient_memory_limit, server.memory_available) {
-        (Some(mebibytes), _) => MEMORY_SMALL.finding_with([&mebibytes]),
-        (None, None) => MEMORY_UNKNOWN.finding_with([]),
-        (None, Some(percent)) if percent < MEMORY_PERCENT_MIN => MEMORY_LOW.finding_with([&percent]),
-        (None, Some(percent)) => MEMORY_OK.finding_with([&percent]),
+        (Some(mebibytes), _) => MEMORY_SMALL.with([&mebibytes]),
+        (None, None) => MEMORY_UNKNOWN.finding(),
+        (None, Some(percent)) if percent < MEMORY_PERCENT_MIN => MEMORY_LOW.with([&percent]),
+        (None, Some(percent)) => MEMORY_OK.with([&percent]),
     }
 }
 
 fn check_open_files_limit(server: &HostFacts) -> Finding {
     match server.files_max {
-        Some(count @ ..FILES_MIN) => FILES_FEW.finding_with([&count]),
-        Some(count) => FILES_OK.finding_with([&count]),
-        None => FILES_OK.finding_with([&"∞"]),
+        Some(count @ ..FILES_MIN) => FILES_FEW.with([&count]),
+        Some(count) => FILES_OK.with([&count]),
+        None => FILES_OK.with([&"∞"]),
     }
 }
 
 fn check_key_leaks(server: &HostFacts, findings: &mut Vec<Finding>) {
-    findings.push(SECRETS_OK.finding_with([]));
-    findings.extend(server.dumps_possible.then(|| SECRETS_DUMPS.finding_with([])));
+    findings.push(SECRETS_OK.finding());
+    findings.extend(server.dumps_possible.then(|| SECRETS_DUMPS.finding()));
     findings.extend(match &server.swap {
-        None => Some(SECRETS_UNKNOWN.finding_with([])),
-        Some(devices) => (!devices.is_empty()).then(|| SECRETS_SWAP.finding_with([&devices.join(", ")])),
+        None => Some(SECRETS_UNKNOWN.finding()),
+        Some(devices) => (!devices.is_empty()).then(|| SECRETS_SWAP.with([&devices.join(", ")])),
     });
 }
 
@@ -247,9 +236,9 @@ fn check_encryption(ServerFacts { server, is_unit, .. }: &ServerFacts, findings:
     for (directory, volume) in &server.encryption {
         match volume {
             Encryption::Encrypted(by) => encrypted_by = by,
-            Encryption::Plain(device) => findings.push(plain.finding_with([directory, device])),
-            Encryption::Unknown(why) => findings.push(VOLUME_UNKNOWN.finding_with([directory, why])),
+            Encryption::Plain(device) => findings.push(plain.with([directory, device])),
+            Encryption::Unknown(why) => findings.push(VOLUME_UNKNOWN.with([directory, why])),
         }
     }
-    findings.push(VOLUME_OK.finding_with([&encrypted_by]));
+    findings.push(VOLUME_OK.with([&encrypted_by]));
 }

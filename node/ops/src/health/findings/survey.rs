@@ -152,15 +152,9 @@ impl ServerSurvey {
 
     pub(super) fn facts(&self, is_unit: bool, now_seconds: i64) -> Option<ServerFacts> {
         let server = self.server.last().map(|(_, facts)| HostFacts::clone(&facts))?;
-        let latency_probes =
-            self.latency_probes.last().map(|(_, latency_probes)| LatencyProbes::clone(&latency_probes));
-        Some(ServerFacts {
-            server,
-            latency_probes,
-            image_reserve_bytes: self.settings.chunk_reserve_bytes,
-            is_unit,
-            now_seconds,
-        })
+        let latency_probes = self.latency_probes.last().map(|(_, probes)| LatencyProbes::clone(&probes));
+        let image_reserve_bytes = self.settings.chunk_reserve_bytes;
+        Some(ServerFacts { server, latency_probes, image_reserve_bytes, is_unit, now_seconds })
     }
 
     async fn refresh_host_facts(&self, age_max: Duration) {

@@ -369,10 +369,7 @@ fn listener_test_command_accepts_only_a_plain_address() {
 fn passed_check_is_dropped_if_the_same_node_has_another_result() {
     use crate::health::claims::causes::DISK_HANGS;
     let shown = |hanging: u64| {
-        let all = [
-            server::SYNC_OK.finding_with([&1]).about_subject(1, "centro"),
-            DISK_HANGS.finding_with([&"x"]).about_subject(hanging, "x"),
-        ];
+        let all = [server::SYNC_OK.with([&1]).about(1, "centro"), DISK_HANGS.with([&"x"]).about(hanging, "x")];
         without_contradicted_passes(all.iter()).count()
     };
     assert_eq!([shown(1), shown(2)], [1, 2]);

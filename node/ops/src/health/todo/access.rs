@@ -1,6 +1,6 @@
 //! The tasks that ensure that only the right people reach the data: logins that wait, and secrets that outlive their holder.
 
-use super::duties::add_unticked_step;
+use super::duties::unless_ticked;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{ClientRole, Identity};
 use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
@@ -31,19 +31,18 @@ pub(super) fn add_access_tasks(findings: &mut Vec<Finding>, requests: &Requests)
     let now = requests.time_of_day()?;
     add_orphaned_keys(findings, view)?;
     let count = programs(view)?.iter().filter(|row| row.needs_new_secret(now)).count();
-    findings.extend((count > 0).then(|| PROGRAM_SECRETS.finding_with([&count])));
-    findings.extend((!manager_invitation_waits(view)?.is_empty()).then(|| MANAGER_WAITS.finding_with([])));
-    findings.extend(is_mail_held(view)?.then(|| REAL_CLUSTER.finding_with([])));
+    findings.extend((count > 0).then(|| PROGRAM_SECRETS.with([&count])));
+    findings.extend((!manager_invitation_waits(view)?.is_empty()).then(|| MANAGER_WAITS.finding()));
+    findings.extend(is_mail_held(view)?.then(|| REAL_CLUSTER.finding()));
     let people = rows::people(view)?;
     let count = people.iter().filter(|row| row.awaits_readmission()).count();
-    findings.extend((count > 0).then(|| READMISSION.finding_with([&count])));
+    findings.extend((count > 0).then(|| READMISSION.with([&count])));
     let asks_nobody = !router_counts_as_inside(view)?;
     for row in people.iter().filter(|row| !asks_nobody && row.ended_at.is_none()) {
         let Some((address, at)) = ReplicatedFactTopic::RouterUser(row.id).read(view)? else { continue };
-        let name = Profiles::new(requests)
-            .decrypt_profile(row)
-            .map_or_else(|_| text!("claim-somebody"), |profile| Text::Literal(profile.name));
-        add_unticked_step(findings, view, ROUTER_USER.finding_with([&name, &address]), at)?;
+        let profile = Profiles::new(requests).decrypt_profile(row);
+        let name = profile.map_or_else(|_| text!("claim-somebody"), |profile| Text::Literal(profile.name));
+        findings.extend(unless_ticked(view, ROUTER_USER.with([&name, &address]), at)?);
     }
     Ok(())
 }
@@ -71,7 +70,7 @@ fn add_orphaned_keys(findings: &mut Vec<Finding>, view: &dyn View) -> Result<(),
         let is_portable = |row| kind(row).is_some_and(|kind| !matches!(kind, ClientRole::Web | ClientRole::Operator));
         for key in valid.iter().filter(|row| row.admitted_by == Some(actor) && is_portable(row)) {
             let serial = &key.certificate.serial;
-            findings.push(ORPHANED_KEY.finding_with([&short(key), &short(maker), serial, &format!("{serial:.8}")]));
+            findings.push(ORPHANED_KEY.with([&short(key), &short(maker), serial, &format!("{serial:.8}")]));
         }
     }
     Ok(())

@@ -1,6 +1,6 @@
 //! The tasks that remain after a unit has moved or closed, and the inventory that the printed runbooks must match.
 
-use super::duties::add_unticked_step;
+use super::duties::unless_ticked;
 use crate::backup::copies::BackupCopy;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{ClientRole, Identity};
@@ -35,36 +35,31 @@ pub(super) fn add_move_tasks(findings: &mut Vec<Finding>, requests: &Requests) -
     for (unit, row) in &retired {
         let slug = &row.slug;
         let count = people.iter().filter(|person| person.units.contains(unit)).count();
-        findings.extend((count > 0).then(|| RETIRED_PEOPLE.finding_with([slug, &count])));
-        add_unticked_step(findings, view, RETIRED_THINGS.finding_with([slug]), row.retired_at.unwrap_or_default())?;
+        findings.extend((count > 0).then(|| RETIRED_PEOPLE.with([slug, &count])));
+        findings.extend(unless_ticked(view, RETIRED_THINGS.with([slug]), row.retired_at.unwrap_or_default())?);
     }
     for member in requests.consensus().status().members {
         let node = NodeId(member.id);
         let name = &member.member.name;
         let home = rows::effective_served_unit(view, node)?;
         if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
-            findings.push(RETIRED_SERVER.finding_with([&unit.slug, name]).about_subject(member.id, name));
+            findings.push(RETIRED_SERVER.with([&unit.slug, name]).about(member.id, name));
         }
         let (addresses, at) = ReplicatedFactTopic::WebAppAddress(node).read(view)?.unwrap_or_default();
         let Some((new, old)) = addresses.split_once(' ') else { continue };
-        add_unticked_step(
-            findings,
-            view,
-            MOVED_BROWSERS.finding_with([name, &old, &new]).about_subject(member.id, name),
-            at,
-        )?;
-        for row in
-            computers::rows::computers(view)?.iter().filter(|row| Some(row.unit) == home && row.removed_at.is_none())
-        {
+        let moved = MOVED_BROWSERS.with([name, &old, &new]).about(member.id, name);
+        findings.extend(unless_ticked(view, moved, at)?);
+        let backed_up = computers::rows::computers(view)?;
+        for row in backed_up.iter().filter(|row| Some(row.unit) == home && row.removed_at.is_none()) {
             if row.added_at < at && computers::snapshots(view, row, None)?.iter().all(|one| one.stored_at < at) {
-                findings.push(MOVED_SCRIPT.finding_with([&row.name]));
+                findings.push(MOVED_SCRIPT.with([&row.name]));
             }
         }
     }
     if let Some((printed, _)) = ReplicatedFactTopic::PrintedRunbooks.read(view)?
         && printed != runbook_inventory_checksum(requests)?
     {
-        findings.push(REPRINT.finding_with([]));
+        findings.push(REPRINT.finding());
     }
     Ok(())
 }
@@ -85,45 +80,28 @@ pub(crate) fn runbook_inventory(requests: &Requests) -> Result<Vec<String>, Erro
         let name = &member.member.name;
         let address = &member.member.peer_address;
         let (web_app, _) = ReplicatedFactTopic::WebAppAddress(node).read(view)?.unwrap_or_default();
-        let web_app = web_app
-            .split_whitespace()
-            .next()
-            .map(|web_app| format!(", sistema web https://{web_app}"))
-            .unwrap_or_default();
+        let web_app = web_app.split_whitespace().next();
+        let web_app = web_app.map(|web_app| format!(", sistema web https://{web_app}")).unwrap_or_default();
         all.insert(format!("Senha de root: {name}, nó {node}, em {address}{web_app}"));
-        all.insert(format!(
-            "Provedor: {} {name}",
-            if member.member.keyed { "internet e roteador de" } else { "servidor" }
-        ));
-        all.extend(
-            lock::rows::server_lock(view, node)?
-                .map(|_| format!("Objeto: código de desbloqueio de {name}, com todas as cópias")),
-        );
+        let service = if member.member.keyed { "internet e roteador de" } else { "servidor" };
+        all.insert(format!("Provedor: {service} {name}"));
+        let lock = lock::rows::server_lock(view, node)?;
+        all.extend(lock.map(|_| format!("Objeto: código de desbloqueio de {name}, com todas as cópias")));
     }
     let copies = BackupCopy::read_all(view, now)?;
     all.extend(copies.iter().map(|copy| format!("Objeto: backup {}", copy.display_name(&copies))));
-    all.extend(
-        gateway::rows::gateway_config(view)?
-            .filter(|row| row.is_open)
-            .map(|row| format!("Provedor: domínio e DNS de {}", row.name)),
-    );
+    let gateway = gateway::rows::gateway_config(view)?.filter(|row| row.is_open);
+    all.extend(gateway.map(|row| format!("Provedor: domínio e DNS de {}", row.name)));
     let mail = rows::mail_settings(view)?;
-    all.extend(
-        (!mail.server.is_empty())
-            .then(|| format!("Provedor: e-mail {} em {}, para {}", mail.from, mail.server, mail.to.join(", "))),
-    );
+    if !mail.server.is_empty() {
+        all.insert(format!("Provedor: e-mail {} em {}, para {}", mail.from, mail.server, mail.to.join(", ")));
+    }
     all.extend(mail.monitor.map(|_| "Provedor: monitor externo (plantao notice show)".to_owned()));
-    for row in
-        rows::certificates(view)?.iter().filter(|row| row.revoked_at.is_none() && now < row.certificate.not_after)
-    {
-        let is_held = row
-            .certificate
-            .identity
-            .parse()
-            .is_ok_and(|who: Identity| who.role().is_some_and(|kind| kind != ClientRole::Web));
-        all.extend(
-            row.certificate.identity.splitn(5, '/').last().filter(|_| is_held).map(|name| format!("Chave: {name}")),
-        );
+    let unrevoked = rows::certificates(view)?.into_iter().filter(|row| row.revoked_at.is_none());
+    for identity in unrevoked.filter(|row| now < row.certificate.not_after).map(|row| row.certificate.identity) {
+        let is_held =
+            identity.parse().is_ok_and(|who: Identity| who.role().is_some_and(|kind| kind != ClientRole::Web));
+        all.extend(identity.splitn(5, '/').last().filter(|_| is_held).map(|name| format!("Chave: {name}")));
     }
     let count = programs(view)?.iter().filter(|row| row.has_access(now)).count();
     all.extend((count > 0).then(|| format!("Chave: segredos de programas ({count}), listados em Pessoas, Programas")));

@@ -1,6 +1,5 @@
 //! Asks every member for its findings, and answers that question for this node.
 
-use crate::health::claims::JudgedClaim;
 use crate::health::claims::causes::MEMBER_SILENT;
 use crate::health::findings::Findings;
 use crate::health::node_components::NodeComponents;
@@ -52,10 +51,10 @@ pub(crate) struct MemberFindings {
     pub(crate) is_unit: bool,
     pub(crate) is_voter: bool,
     pub(crate) has_hung_disk: bool,
-    pub(crate) answer: FindingsAnswer,
+    pub(crate) answer: Answer,
 }
 
-pub(crate) enum FindingsAnswer {
+pub(crate) enum Answer {
     Given(GetFindingsResponse),
     /// The member runs, but it is starting or behind a cut link.
     Missing,
@@ -66,7 +65,7 @@ pub(crate) enum FindingsAnswer {
 
 impl MemberFindings {
     pub(super) const fn response(&self) -> Option<&GetFindingsResponse> {
-        if let FindingsAnswer::Given(found) = &self.answer { Some(found) } else { None }
+        if let Answer::Given(found) = &self.answer { Some(found) } else { None }
     }
 
     pub(super) const fn has_answered(&self) -> bool {
@@ -77,15 +76,14 @@ impl MemberFindings {
     fn findings_about_answer(&self) -> Vec<Finding> {
         let name = &self.name;
         let findings = match &self.answer {
-            FindingsAnswer::Given(found) => [
-                found.unchecked.then(|| UNANSWERED.finding_with([name])),
-                found.outdated.then(|| OUTDATED.finding_with([])),
-            ],
-            FindingsAnswer::Missing => [Some(UNANSWERED.finding_with([name])), None],
-            FindingsAnswer::Awaited => [Some(AWAITED.finding_with([name])), None],
-            FindingsAnswer::Silent => [None, None],
+            Answer::Given(found) => {
+                [found.unchecked.then(|| UNANSWERED.with([name])), found.outdated.then(|| OUTDATED.finding())]
+            }
+            Answer::Missing => [Some(UNANSWERED.with([name])), None],
+            Answer::Awaited => [Some(AWAITED.with([name])), None],
+            Answer::Silent => [None, None],
         };
-        findings.into_iter().flatten().map(|remark| remark.about_subject(self.node, name)).collect()
+        findings.into_iter().flatten().map(|remark| remark.about(self.node, name)).collect()
     }
 }
 
@@ -109,8 +107,8 @@ impl FindingsCollector {
     }
 
     /// Joins the members' findings, and adds what is missing from them.
-    pub(super) fn merge_findings(&self, members_findings: &[MemberFindings]) -> Result<Vec<Warning>, Error> {
-        let answers = || members_findings.iter().filter_map(|one| Some((one, one.response()?)));
+    pub(super) fn merge_findings(&self, members: &[MemberFindings]) -> Result<Vec<Warning>, Error> {
+        let answers = || members.iter().filter_map(|one| Some((one, one.response()?)));
         // A leader whose disk hangs does not learn of its successor, and finds that nothing is confirmed.
         let has_stopped =
             |found: &GetFindingsResponse| found.warnings.iter().chain(&found.others).any(Warning::stops_work);
@@ -122,30 +120,26 @@ impl FindingsCollector {
             (one.node, one.name.as_str(), Vec::from_iter(shown.chain(&found.others).cloned()))
         });
         let mut all = Warning::merge_reports(leader.unwrap_or_else(|| self.consensus().node()), reports);
-        let is_awaited =
-            |node| members_findings.iter().any(|one| one.node == node && matches!(one.answer, FindingsAnswer::Awaited));
+        let is_awaited = |node| members.iter().any(|one| one.node == node && matches!(one.answer, Answer::Awaited));
         all.retain(|one| one.code != MEMBER_SILENT.code || !is_awaited(one.node_id));
-        let mut more = Vec::from_iter(members_findings.iter().flat_map(MemberFindings::findings_about_answer));
+        let mut more = Vec::from_iter(members.iter().flat_map(MemberFindings::findings_about_answer));
         // Only a leader looks at backups, drills and keys.
         if leader.is_none() && self.findings.parts.outages.availability().is_confirmed {
-            more.push(UNANSWERED.finding_with([&self.components().node.name]));
+            more.push(UNANSWERED.with([&self.components().node.name]));
         }
         let level = self.findings.parts.requests.format_level()?;
-        if members_findings.iter().all(|one| one.response().is_some_and(|found| found.format_level_max > level)) {
-            more.push(UNFINISHED_UPGRADE.finding_with([]));
+        if members.iter().all(|one| one.response().is_some_and(|found| found.format_level_max > level)) {
+            more.push(UNFINISHED_UPGRADE.finding());
         }
         all.extend(more.iter().map(Finding::to_wire));
         Ok(all)
     }
 
-    async fn query_member(
-        &self,
-        MemberStatus { id, member, voter, .. }: MemberStatus,
-        accepts_old_trials: bool,
-    ) -> MemberFindings {
+    async fn query_member(&self, member: MemberStatus, accepts_old_trials: bool) -> MemberFindings {
+        let MemberStatus { id, member, voter, .. } = member;
         let answer = match self.answer_if_silent(id) {
             _ if id == self.consensus().node() => {
-                self.own_findings(accepts_old_trials).await.map_or(FindingsAnswer::Missing, FindingsAnswer::Given)
+                self.own_findings(accepts_old_trials).await.map_or(Answer::Missing, Answer::Given)
             }
             Some(silence) => silence,
             None => {
@@ -155,8 +149,8 @@ impl FindingsCollector {
                     rpc::call(channel, Request::new(request)).await.ok()
                 };
                 match timeout(ANSWER_TIME_MAX, asking).await {
-                    Ok(Some(found)) => FindingsAnswer::Given(found),
-                    _ => self.answer_if_silent(id).unwrap_or(FindingsAnswer::Missing),
+                    Ok(Some(found)) => Answer::Given(found),
+                    _ => self.answer_if_silent(id).unwrap_or(Answer::Missing),
                 }
             }
         };
@@ -164,13 +158,13 @@ impl FindingsCollector {
         MemberFindings { node: id, name: member.name, is_unit: member.keyed, is_voter: voter, has_hung_disk, answer }
     }
 
-    fn answer_if_silent(&self, node: u64) -> Option<FindingsAnswer> {
+    fn answer_if_silent(&self, node: u64) -> Option<Answer> {
         let consensus = self.consensus();
         let mut own_links = links::known_links(consensus, &consensus.status());
         own_links.retain(|link| link.from == consensus.node());
         let silent = own_links.iter().find(|link| link.to == node && links::leads_to_down_node(consensus, link))?;
         let is_awaited = is_reconnecting(silent, &own_links, self.components().started_at.elapsed());
-        Some(if is_awaited { FindingsAnswer::Awaited } else { FindingsAnswer::Silent })
+        Some(if is_awaited { Answer::Awaited } else { Answer::Silent })
     }
 
     async fn own_findings(&self, accepts_old_trials: bool) -> Result<GetFindingsResponse, Error> {
@@ -184,12 +178,7 @@ impl FindingsCollector {
             leads: self.consensus().is_leader(),
             warnings,
             others,
-            claims: report
-                .claims
-                .iter()
-                .filter(|one| one.node == self.consensus().node())
-                .map(JudgedClaim::to_wire)
-                .collect(),
+            claims: self.components().claims.own_among(&report.claims),
             format_level_max: self.consensus().levels().newest_level(),
             checks: Vec::new(),
             unchecked: !is_surveyed || processes.is_err(),
@@ -231,9 +220,8 @@ impl rpc::peer::FindingService for FindingsCollector {
         }
         if self.consensus().member(report.node_id).is_some() {
             let text = Box::new(report.text.as_ref().map(Text::from).unwrap_or_default());
-            self.components()
-                .claims
-                .record_node_failure(report.node_id, Text::Received { text, english: report.message.clone() });
+            let why = Text::Received { text, english: report.message.clone() };
+            self.components().claims.record_node_failure(report.node_id, why);
             if is_first_hand {
                 self.forward_failure(&report).await;
             }

@@ -10,6 +10,7 @@ use crate::health::findings::cluster::ONE_MEDIUM;
 use crate::health::findings::node::MEDIA_SHARED;
 use crate::signals::finding::{Finding, Severity, Urgency, kinds};
 use plantao_messages::Lang;
+use plantao_messages::deadlines::split_deadline_text;
 use plantao_messages::protection::ProtectionFacts;
 use plantao_messages::todo::CA_DRIVE as CA_DRIVE_ID;
 use plantao_net::archive::DAY_MS;
@@ -20,9 +21,8 @@ use plantao_node_rules::clinic::people::programs::programs;
 use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict, last_restored_at};
 use plantao_node_rules::ops::lock;
 use plantao_node_rules::ops::upgrade::{LEVEL_6, level_reached_at};
-use plantao_node_rules::security::privacy::{
-    CancellationCause, ErasureProgress as ErasureStage, FORMER_SERVER_SUFFIX, KeyHolder,
-};
+use plantao_node_rules::security::privacy::CancellationCause::{AccessChanged, Restore};
+use plantao_node_rules::security::privacy::{ErasureProgress as ErasureStage, FORMER_SERVER_SUFFIX, KeyHolder};
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
 use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::Phrase;
@@ -93,60 +93,48 @@ pub(super) fn copy_proof_finding<'a>(
         facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered));
     let is_by_design = found_kinds.any(|kind| [FEW_VOTERS.name, MEDIA_SHARED.name, ONE_MEDIUM.name].contains(&kind));
     let severity = if is_by_design { Severity::Task(Urgency::Risk) } else { UNPROVED_COPIES.severity };
-    fails.then(|| Finding { severity, ..UNPROVED_COPIES.finding_with([]) })
+    fails.then(|| Finding { severity, ..UNPROVED_COPIES.finding() })
 }
 
-pub(super) fn add_routine_tasks(
-    findings: &mut Vec<Finding>,
-    view: &dyn View,
-    now: ClusterTime,
-    facts: &ProtectionFacts,
-) -> Result<(), Error> {
+pub(super) fn routine_tasks(view: &dyn View, now: ClusterTime, facts: &ProtectionFacts) -> Result<Vec<Finding>, Error> {
+    let mut tasks = Vec::new();
+    let findings = &mut tasks;
     let copies = BackupCopy::read_all(view, now)?;
     add_backup_tasks(findings, &copies, last_restored_at(view)?);
     findings.extend(drill_task(view, facts)?);
-    findings.extend(
-        facts.people.filter(|people| people.reviews_due > 0).map(|people| REVIEWS.finding_with([&people.reviews_due])),
-    );
-    findings.extend(rows::units(view, None, 1)?.is_empty().then(|| NO_DIRECTORY.finding_with([])));
-    findings.extend(rows::mail_settings(view)?.server.is_empty().then(|| NO_RECIPIENT.finding_with([])));
+    let reviews = facts.people.map_or(0, |people| people.reviews_due);
+    findings.extend((reviews > 0).then(|| REVIEWS.with([&reviews])));
+    findings.extend(rows::units(view, None, 1)?.is_empty().then(|| NO_DIRECTORY.finding()));
+    findings.extend(rows::mail_settings(view)?.server.is_empty().then(|| NO_RECIPIENT.finding()));
     if let Some(since) = level_reached_at(view, LEVEL_6)? {
         add_manual_steps(findings, view, since)?;
         add_cancelled_erasure_tasks(findings, view)?;
     }
     add_removed_unit_tasks(findings, view)?;
     add_upgrade_decisions(findings, view, now)?;
-    add_former_recovery_key_tasks(findings, view, &copies)?;
-    findings.extend(rows::privacy_head(view)?.hiding.iter().map(|number| HIDDEN_PATIENTS.finding_with([number])));
-    Ok(add_erasure_tasks(findings, view, now, &copies)?)
+    add_former_recovery_key_tasks(findings, &copies, last_key_rotation_at(view)?);
+    findings.extend(rows::privacy_head(view)?.hiding.iter().map(|number| HIDDEN_PATIENTS.with([number])));
+    findings.extend(erasure_tasks(view, now, &copies)?);
+    Ok(tasks)
 }
 
-/// Adds the deadlines of the next week. A silent unit's deadlines wait for their last day, because most outages are short.
-pub(super) fn add_deadline_tasks(
-    findings: &mut Vec<Finding>,
-    deadlines: &Deadlines,
-    lang: Lang,
-    now: ClusterTime,
-) -> Result<(), Error> {
-    let of_outage = deadlines.own_outbox_deadlines(lang)?.into_iter().chain(deadlines.all_silent_unit_deadlines(lang)?);
+/// Returns the deadlines of the next week. A silent unit's deadlines wait for their last day, because most outages are short.
+pub(super) fn deadline_tasks(deadlines: &Deadlines, lang: Lang, now: ClusterTime) -> Result<Vec<Finding>, Error> {
+    let mut findings = Vec::new();
+    let of_outage = deadlines.of_own_outbox(lang)?.into_iter().chain(deadlines.of_silent_units(lang)?);
     let mut expired = 0;
-    for (one, days) in
-        of_outage.map(|one| (one, 1)).chain(deadlines.credential_deadlines(lang)?.into_iter().map(|one| (one, 7)))
-    {
+    let of_credentials = deadlines.of_credentials(lang)?.into_iter().map(|one| (one, 7));
+    for (one, days) in of_outage.map(|one| (one, 1)).chain(of_credentials) {
         let topic = one.id.split('.').next().unwrap_or_default();
         let left_ms = one.at_ms - now.millis();
         if (0..one.warning_lead_ms * if one.warning_lead_ms < DAY_MS { 1 } else { days }).contains(&left_ms) {
-            let (what, rest) = plantao_messages::deadlines::split_deadline_text(
-                lang,
-                &one.text,
-                &deadlines.format_time(lang, one.at_ms),
-            );
-            findings.push(DEADLINE.finding_with([&topic, &what, &rest.replace('\n', " ")]));
+            let (what, rest) = split_deadline_text(lang, &one.text, &deadlines.format_time(lang, one.at_ms));
+            findings.push(DEADLINE.with([&topic, &what, &rest.replace('\n', " ")]));
         }
         expired += usize::from(topic.starts_with("certificate-") && (-MONTH_MS..0).contains(&left_ms));
     }
-    findings.extend((expired > 0).then(|| CERTIFICATES_EXPIRED.finding_with([&expired])));
-    Ok(())
+    findings.extend((expired > 0).then(|| CERTIFICATES_EXPIRED.with([&expired])));
+    Ok(findings)
 }
 
 /// Adds the gateway's setup tasks. Its other problems are faults, or end by themselves.
@@ -154,16 +142,13 @@ pub(super) fn add_gateway_tasks(findings: &mut Vec<Finding>, gateway: &Gateway, 
     for unit in gateway.failover_readiness()?.iter().filter(|unit| unit.problem != Some(FailoverProblem::SecondUnit)) {
         for (device, _) in unit.devices.iter().filter(|(device, is_ready)| !is_ready && !device.is_excused) {
             let id = data_encoding::HEXLOWER.encode(&device.last_use.id.to_bytes()[..3]);
-            let unready =
-                UNREADY_BROWSER.finding_with([&id, &gateway.last_user_name(device, lang), &device.last_use.kind]);
-            findings.push(unready.about_subject(unit.node, &unit.name));
+            let unready = UNREADY_BROWSER.with([&id, &gateway.last_user_name(device, lang), &device.last_use.kind]);
+            findings.push(unready.about(unit.node, &unit.name));
         }
         match unit.problem {
-            Some(lack @ FailoverProblem::Gateway) => {
-                findings.push(DOOR_CLOSED.finding_with([&lack.finding_case_name()]))
-            }
+            Some(lack @ FailoverProblem::Gateway) => findings.push(DOOR_CLOSED.with([&lack.case_name()])),
             Some(lack @ FailoverProblem::Browser) => {
-                findings.push(NO_BROWSER.finding_with([&lack.finding_case_name()]).about_subject(unit.node, &unit.name))
+                findings.push(NO_BROWSER.with([&lack.case_name()]).about(unit.node, &unit.name))
             }
             _ => {}
         }
@@ -174,10 +159,10 @@ pub(super) fn add_gateway_tasks(findings: &mut Vec<Finding>, gateway: &Gateway, 
 /// Adds the decisions that an upgrade must leave to a person, about a program or a source that is in use.
 fn add_upgrade_decisions(findings: &mut Vec<Finding>, view: &dyn View, now: ClusterTime) -> Result<(), ViewFault> {
     let count = programs(view)?.iter().filter(|row| row.has_access(now) && row.grant.awaits_allergy_decision()).count();
-    findings.extend((count > 0).then(|| PROGRAM_ALLERGIES.finding_with([&count])));
+    findings.extend((count > 0).then(|| PROGRAM_ALLERGIES.with([&count])));
     for (source, memory) in rows::source_states(view)? {
         if memory.non_clinical_titles.iter().any(|title| title == OPEN_QUESTIONS) {
-            findings.push(IMPORT_QUESTIONS.finding_with([&source]));
+            findings.push(IMPORT_QUESTIONS.with([&source]));
         }
     }
     Ok(())
@@ -187,13 +172,11 @@ fn add_backup_tasks(findings: &mut Vec<Finding>, copies: &[BackupCopy], restored
     // A bucket that fails is a fault, and so is a disk that stays in a unit's server.
     let is_watched = |copy: &BackupCopy| copy.kind() == Some(CopyKind::Bucket) || copy.plugged_into().is_some();
     if !copies.iter().any(|copy| copy.is_offline() || is_watched(copy)) {
-        findings.push(if restored_at.is_some() { NO_BACKUP_SINCE_RESTORE } else { NO_BACKUP }.finding_with([]));
+        findings.push(if restored_at.is_some() { NO_BACKUP_SINCE_RESTORE } else { NO_BACKUP }.finding());
     }
     for copy in copies.iter().filter(|copy| matches!(copy.kind(), Some(CopyKind::Disk | CopyKind::Bucket))) {
         let repairs = copy.row.checks.map(|checks| checks.repairs).filter(|repairs| *repairs > 1);
-        findings.extend(
-            repairs.map(|count| WORN_DISK.finding_with([&copy.display_name(copies), &count, &copy.short_id()])),
-        );
+        findings.extend(repairs.map(|count| WORN_DISK.with([&copy.display_name(copies), &count, &copy.short_id()])));
     }
 }
 
@@ -207,7 +190,7 @@ fn drill_task(view: &dyn View, facts: &ProtectionFacts) -> Result<Option<Finding
         (_, Some(at)) if !has_successful_drill_since(view, at)? => NO_DRILL_SINCE_ROTATION,
         _ => return Ok(None),
     };
-    Ok(Some(kind.finding_with([])))
+    Ok(Some(kind.finding()))
 }
 
 fn last_key_rotation_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
@@ -225,7 +208,7 @@ fn add_removed_unit_tasks(findings: &mut Vec<Finding>, view: &dyn View) -> Resul
         let kind =
             if was_locked && last_restored_at(view)? < Some(left_at) { REMOVED_LOCKED_UNIT } else { REMOVED_UNIT };
         let may_be_open = crate::lock::removed_node_locked_at(view, node)?.is_none();
-        let removed = kind.finding_with([&row.description.name, &is_stolen, &may_be_open, &node]);
+        let removed = kind.with([&row.description.name, &is_stolen, &may_be_open, &node]);
         let is_destroyed = !is_stolen && rows::declared_destroyed_at(view, KeyHolder::Node(node))?.is_some();
         if !is_destroyed && !(was_locked && is_step_done_since(view, &removed.id(), left_at)?) {
             findings.push(removed);
@@ -238,23 +221,15 @@ fn add_removed_unit_tasks(findings: &mut Vec<Finding>, view: &dyn View) -> Resul
             && (rows::declared_stolen_at(view, holder)?.is_some()
                 || rows::declared_destroyed_at(view, holder)?.is_none())
         {
-            findings.push(SERVER_BEFORE_RESTORE.finding_with([&name, &copy, &format!("{:.8}", copy.to_string())]));
+            findings.push(SERVER_BEFORE_RESTORE.with([&name, &copy, &format!("{:.8}", copy.to_string())]));
         }
     }
     Ok(())
 }
 
-/// Adds a step that has become due at `at`, unless an operator has ticked it off since.
-pub(super) fn add_unticked_step(
-    findings: &mut Vec<Finding>,
-    view: &dyn View,
-    step: Finding,
-    at: ClusterTime,
-) -> Result<(), ViewFault> {
-    if !is_step_done_since(view, &step.id(), at)? {
-        findings.push(step);
-    }
-    Ok(())
+/// Returns a step that has become due at `at`, unless an operator has ticked it off since.
+pub(super) fn unless_ticked(view: &dyn View, step: Finding, at: ClusterTime) -> Result<Option<Finding>, ViewFault> {
+    Ok((!is_step_done_since(view, &step.id(), at)?).then_some(step))
 }
 
 /// After a rotation or a restore, these steps happen on the operator's computer or at a provider. Nobody could tick them off
@@ -270,7 +245,7 @@ fn add_manual_steps(findings: &mut Vec<Finding>, view: &dyn View, since: Cluster
     ];
     for (step, at) in steps {
         if let Some(at) = at.filter(|at| *at >= since) {
-            add_unticked_step(findings, view, step.finding_with([]), at)?;
+            findings.extend(unless_ticked(view, step.finding(), at)?);
         }
     }
     Ok(())
@@ -281,76 +256,58 @@ fn add_cancelled_erasure_tasks(findings: &mut Vec<Finding>, view: &dyn View) -> 
     let mut requested_later = BTreeSet::new();
     for row in rows::erasures(view, None, ERASURES_READ_MAX)? {
         let patients = row.patients.iter().map(|one| one.patient);
-        if let ErasureStage::Cancelled(at, cause @ (CancellationCause::Restore | CancellationCause::AccessChanged)) =
-            row.stage
+        if let ErasureStage::Cancelled(at, cause @ (Restore | AccessChanged)) = row.stage
             && patients.clone().any(|patient| !requested_later.contains(&patient))
         {
-            let cause = if cause == CancellationCause::Restore {
-                Phrase("todo-by-restore")
-            } else {
-                Phrase("todo-by-changed-access")
-            };
-            add_unticked_step(findings, view, CANCELLED_ERASURE.finding_with([&cause, &row.number]), at)?;
+            let cause = if cause == Restore { Phrase("todo-by-restore") } else { Phrase("todo-by-changed-access") };
+            findings.extend(unless_ticked(view, CANCELLED_ERASURE.with([&cause, &row.number]), at)?);
         }
         requested_later.extend(patients);
     }
     Ok(())
 }
 
-fn add_former_recovery_key_tasks(
-    findings: &mut Vec<Finding>,
-    view: &dyn View,
-    copies: &[BackupCopy],
-) -> Result<(), ViewFault> {
-    let rotated_at = last_key_rotation_at(view)?;
+fn add_former_recovery_key_tasks(findings: &mut Vec<Finding>, copies: &[BackupCopy], rotated_at: Option<ClusterTime>) {
     for copy in copies.iter().filter(|copy| Some(copy.row.content.period.end) < rotated_at) {
         let kind = if copy.predates_restore { UNKNOWN_RECOVERY_KEY } else { FORMER_RECOVERY_KEY };
-        findings.push(kind.finding_with([&copy.display_name(copies), &shell_word(copy.location()), &copy.short_id()]));
+        findings.push(kind.with([&copy.display_name(copies), &shell_word(copy.location()), &copy.short_id()]));
     }
-    Ok(())
 }
 
-/// Adds the tasks for the nodes and backup copies that may still hold erased keys. Only the latest erasure is examined, because a
+/// Returns the tasks for the nodes and backup copies that may still hold erased keys. Only the latest erasure is examined, because a
 /// location without its keys has no keys of earlier erasures either.
-fn add_erasure_tasks(
-    findings: &mut Vec<Finding>,
-    view: &dyn View,
-    now: ClusterTime,
-    copies: &[BackupCopy],
-) -> Result<(), ViewFault> {
-    let erased = rows::erasures(view, None, ERASURES_READ_MAX)?.into_iter().filter_map(|row| match row.stage {
-        ErasureStage::Erased { at, .. } => Some((at, row)),
-        _ => None,
-    });
-    let erased = Vec::from_iter(erased);
-    let Some((at, latest)) = erased.iter().max_by_key(|(at, _)| *at).cloned() else { return Ok(()) };
+fn erasure_tasks(view: &dyn View, now: ClusterTime, copies: &[BackupCopy]) -> Result<Vec<Finding>, ViewFault> {
+    let erased =
+        Vec::from_iter(rows::erasures(view, None, ERASURES_READ_MAX)?.into_iter().filter_map(|row| match row.stage {
+            ErasureStage::Erased { at, .. } => Some((at, row)),
+            _ => None,
+        }));
+    let Some((at, latest)) = erased.iter().max_by_key(|(at, _)| *at).cloned() else { return Ok(Vec::new()) };
     let removable = erased.iter().map(|(at, _)| *at).filter(|at| now.millis() - at.millis() >= MONTH_MS).max();
     // Nobody can do anything while the old files of a copy wait for their time.
     let waits = |copy: &BackupCopy| {
         copy.row.backed_up_at > at && copy.row.medium.as_ref().and_then(|it| it.oldest_keys_at) >= removable
     };
     let places = ErasureReport::build(view, latest)?.into_iter().flat_map(|report| report.locations);
+    let mut findings = Vec::new();
     for place in places.filter(|place| place.state == KeyLocationState::Waiting) {
         findings.push(match place.holder {
             // A member cleans itself, or reports a fault.
             KeyHolder::Node(_) if place.is_in_use => continue,
-            KeyHolder::Node(node) => ERASED_ON_REMOVED.finding_with([&place.label, &node]),
+            KeyHolder::Node(node) => ERASED_ON_REMOVED.with([&place.label, &node]),
             KeyHolder::Copy(id) => match copies.iter().find(|copy| copy.id == id) {
                 Some(copy) if waits(copy) => continue,
-                Some(copy) => {
-                    ERASED_ON_COPY.finding_with([&place.label, &shell_word(copy.location()), &copy.short_id()])
-                }
-                None => ERASED_ON_UNTRACKED.finding_with([&place.label, &id, &format!("{:.8}", id.to_string())]),
+                Some(copy) => ERASED_ON_COPY.with([&place.label, &shell_word(copy.location()), &copy.short_id()]),
+                None => ERASED_ON_UNTRACKED.with([&place.label, &id, &format!("{:.8}", id.to_string())]),
             },
         });
     }
-    Ok(())
+    Ok(findings)
 }
 
 /// Whether a drill that began since then has brought the data back.
 pub(crate) fn has_successful_drill_since(view: &dyn View, at: ClusterTime) -> Result<bool, ViewFault> {
     let later = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter(|drill| drill.started_at >= at);
-    Ok(later
-        .filter_map(|drill| drill.end)
-        .any(|(_, end)| matches!(end.verdict, DrillVerdict::Passed | DrillVerdict::GoalMissed)))
+    let mut verdicts = later.filter_map(|drill| drill.end).map(|(_, end)| end.verdict);
+    Ok(verdicts.any(|verdict| matches!(verdict, DrillVerdict::Passed | DrillVerdict::GoalMissed)))
 }

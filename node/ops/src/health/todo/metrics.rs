@@ -40,21 +40,16 @@ impl TodoList {
         let open = || report.items.iter().filter(|item| item.is_open());
         for item in open() {
             let urgency = item.wire.urgency().as_str_name().trim_start_matches("URGENCY_").to_lowercase();
+            let kind = &item.wire.kind;
             let class = if item.wire.is_fault { "fault" } else { "task" };
             for node in item.about.iter().cloned().chain(item.about.is_empty().then(String::new)) {
-                let labels = [
-                    ("kind", item.wire.kind.clone()),
-                    ("class", class.to_owned()),
-                    ("urgency", urgency.clone()),
-                    ("node", node),
-                ];
-                gauge!(names::FINDINGS, &labels).increment(1);
+                gauge!(names::FINDINGS, "kind" => kind.clone(), "class" => class, "urgency" => urgency.clone(), "node" => node).increment(1);
             }
         }
         gauge!(names::WORK_STOPPED).set(u8::from(report.has_work_stopped()));
         for claim in report.claims.iter().filter(|claim| claim.node_id != 0) {
             // Nothing is known about a node that does not answer.
-            let is_heard = report.members_findings.iter().any(|one| one.node == claim.node_id && one.has_answered());
+            let is_heard = report.members.iter().any(|one| one.node == claim.node_id && one.has_answered());
             let state = if is_heard { claim.status() } else { "unknown" };
             let labels = [("node", claim.subject.clone()), ("claim", claim.kind.clone()), ("state", state.to_owned())];
             gauge!(names::NODE_CLAIMS, &labels).set(1);
@@ -70,10 +65,7 @@ impl TodoList {
 /// Renders only the metrics that the given function sets.
 fn render_with_own_recorder(record: impl FnOnce() -> Result<(), Error>) -> Option<String> {
     let recorder = PrometheusBuilder::new().build_recorder();
-    metrics::with_local_recorder(&recorder, || {
-        names::describe();
-        record()
-    })
-    .ok()?;
+    metrics::with_local_recorder(&recorder, names::describe);
+    metrics::with_local_recorder(&recorder, record).ok()?;
     Some(recorder.handle().render())
 }

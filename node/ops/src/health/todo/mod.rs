@@ -15,7 +15,7 @@ mod service;
 pub mod table;
 
 pub use collect::FindingsCollector;
-pub(crate) use collect::{FindingsAnswer, MemberFindings};
+pub(crate) use collect::{Answer, MemberFindings};
 pub(crate) use convert::TodoEntry;
 pub(crate) use duties::has_successful_drill_since;
 pub use table::all_finding_kinds;
@@ -70,7 +70,7 @@ pub(crate) enum TodoReader {
 /// The list of findings, with its inputs.
 pub(crate) struct TodoReport {
     pub(crate) facts: ProtectionFacts,
-    pub(crate) members_findings: Vec<MemberFindings>,
+    pub(crate) members: Vec<MemberFindings>,
     pub(crate) proof: Option<Arc<proof::ProofReport>>,
     pub(crate) items: Vec<TodoEntry>,
     pub(crate) claims: Vec<WireClaim>,
@@ -89,9 +89,9 @@ impl TodoList {
     /// `period` is the time whose stoppages the report counts.
     pub(crate) async fn report(&self, reader: TodoReader, period: Interval) -> Result<TodoReport, Error> {
         self.wait_for_election_end().await;
-        let members_findings = self.collector.query_all_members(reader == TodoReader::Prometheus).await;
-        let is_complete = members_findings.iter().all(|one| one.has_answered() && !one.has_hung_disk);
-        let has_proof_ended = self.wait_for_copy_proof(reader, &members_findings, is_complete).await;
+        let members = self.collector.query_all_members(reader == TodoReader::Prometheus).await;
+        let is_complete = members.iter().all(|one| one.has_answered() && !one.has_hung_disk);
+        let has_proof_ended = self.wait_for_copy_proof(reader, &members, is_complete).await;
         let proof = self.protection.last_copy_proof().filter(|_| has_proof_ended);
         let lang = match reader {
             TodoReader::Operator(lang) => lang,
@@ -99,30 +99,19 @@ impl TodoList {
             TodoReader::Prometheus => Lang::En,
         };
         let mut facts = self.protection.facts(period, proof.as_deref())?;
-        let mut findings = self.collector.merge_findings(&members_findings)?;
-        let mut duties = Vec::from_iter(
-            (is_complete && has_proof_ended)
-                .then(|| duties::copy_proof_finding(&facts, findings.iter().map(|one| &*one.case)))
-                .flatten(),
-        );
-        self.add_row_based_tasks(lang, &facts, &mut duties)?;
-        findings.extend(duties.iter().map(Finding::to_wire));
+        let mut findings = self.collector.merge_findings(&members)?;
+        let unproved = duties::copy_proof_finding(&facts, findings.iter().map(|one| &*one.case));
+        let duties = self.row_based_tasks(lang, &facts)?;
+        findings
+            .extend(unproved.iter().filter(|_| is_complete && has_proof_ended).chain(&duties).map(Finding::to_wire));
         let items = convert::todo_entries(lang, &findings, &self.requests)?;
         facts.certificates.ending = items.iter().filter(|item| item.is_about_a_certificate()).count();
-        Ok(TodoReport { items, claims: self.merged_claims(&members_findings)?, facts, members_findings, proof })
+        Ok(TodoReport { items, claims: self.merged_claims(&members)?, facts, members, proof })
     }
 
     /// Waits for a proof of 3-2-1 that is fresh enough for `reader`. Returns false if that reader cannot wait for one.
-    async fn wait_for_copy_proof(
-        &self,
-        reader: TodoReader,
-        members_findings: &[MemberFindings],
-        is_complete: bool,
-    ) -> bool {
-        let silent = members_findings
-            .iter()
-            .filter(|one| matches!(one.answer, FindingsAnswer::Silent))
-            .map(|one| NodeId(one.node));
+    async fn wait_for_copy_proof(&self, reader: TodoReader, members: &[MemberFindings], is_complete: bool) -> bool {
+        let silent = members.iter().filter(|one| matches!(one.answer, Answer::Silent)).map(|one| NodeId(one.node));
         let proving = self.protection.refresh_copy_proof(silent.collect(), reader == TodoReader::Prometheus);
         match reader {
             TodoReader::Prometheus if is_complete => timeout(SCRAPED_PROOF_TIME_MAX, proving).await.unwrap_or_default(),
@@ -137,23 +126,19 @@ impl TodoList {
         self.protection.has_copy_proof_ended()
     }
 
-    fn add_row_based_tasks(
-        &self,
-        lang: Lang,
-        facts: &ProtectionFacts,
-        findings: &mut Vec<Finding>,
-    ) -> Result<(), Error> {
+    fn row_based_tasks(&self, lang: Lang, facts: &ProtectionFacts) -> Result<Vec<Finding>, Error> {
         let now = self.requests.consensus().cluster_time();
-        duties::add_routine_tasks(findings, self.requests.view(), now, facts)?;
-        duties::add_deadline_tasks(findings, &self.deadlines, lang, now)?;
-        duties::add_gateway_tasks(findings, &self.collector.components().gateway, lang)?;
-        access::add_access_tasks(findings, &self.requests)?;
-        changes::add_move_tasks(findings, &self.requests)
+        let mut findings = duties::routine_tasks(self.requests.view(), now, facts)?;
+        findings.extend(duties::deadline_tasks(&self.deadlines, lang, now)?);
+        duties::add_gateway_tasks(&mut findings, &self.collector.components().gateway, lang)?;
+        access::add_access_tasks(&mut findings, &self.requests)?;
+        changes::add_move_tasks(&mut findings, &self.requests)?;
+        Ok(findings)
     }
 
-    fn merged_claims(&self, members_findings: &[MemberFindings]) -> Result<Vec<WireClaim>, Error> {
+    fn merged_claims(&self, members: &[MemberFindings]) -> Result<Vec<WireClaim>, Error> {
         let mut all = Vec::from_iter(self.collector.findings.recent_report()?.claims.iter().map(JudgedClaim::to_wire));
-        for (node, findings) in members_findings.iter().filter_map(|one| Some((one.node, one.response()?))) {
+        for (node, findings) in members.iter().filter_map(|one| Some((one.node, one.response()?))) {
             WireClaim::merge_own_claims(&mut all, node, &findings.claims);
         }
         Ok(all)
@@ -186,10 +171,8 @@ impl TodoReport {
             let (heading, what) = item.heading_and_details();
             format!("{heading}: {what:.200}. {}", item.wire.accepted_because)
         });
-        std::iter::once(todo_line(open, told.collect()))
-            .chain(Claim::ALL.iter().filter_map(|claim| self.claim_report_line(*claim)))
-            .chain(self.facts.report_lines())
-            .collect()
+        let claims = Claim::ALL.iter().filter_map(|claim| self.claim_report_line(*claim));
+        std::iter::once(todo_line(open, told.collect())).chain(claims).chain(self.facts.report_lines()).collect()
     }
 
     /// Returns the report's line for a claim, which shows the subject in the worst state.

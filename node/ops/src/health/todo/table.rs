@@ -70,7 +70,7 @@ mod tests {
 
     #[test]
     fn incident_topic_depends_on_names_but_not_on_counts() {
-        let overdue = |copy, days| copies::COPY_LATE.finding_with([&copy, &days]).topic();
+        let overdue = |copy, days| copies::COPY_LATE.with([&copy, &days]).topic();
         assert_eq!(overdue("usb1", 9), overdue("usb1", 10));
         assert_ne!(overdue("usb1", 9), overdue("usb2", 9));
     }
@@ -78,17 +78,14 @@ mod tests {
     #[test]
     fn expired_and_expiring_gateway_certificate_share_an_incident_topic() {
         use gateway::readiness::{DOOR_CERTIFICATE_ENDS, DOOR_CERTIFICATE_EXPIRED};
-        assert_eq!(DOOR_CERTIFICATE_EXPIRED.finding_with([]).topic(), DOOR_CERTIFICATE_ENDS.finding_with([&3]).topic());
+        assert_eq!(DOOR_CERTIFICATE_EXPIRED.finding().topic(), DOOR_CERTIFICATE_ENDS.with([&3]).topic());
     }
 
     #[test]
     fn a_risk_that_was_accepted_under_version_0_3_0_keeps_its_id() {
         for (finding, released) in [
-            (
-                status::QUOTA_NEARLY_USED.finding_with([&"raio-x"]),
-                "the backups of raio-x have used nine tenths of their quota",
-            ),
-            (lock::checks::OPERATORS_LOCKED_IN.finding_with([]), "every operator's access is on a locked computer"),
+            (status::QUOTA_NEARLY_USED.with([&"raio-x"]), "the backups of raio-x have used nine tenths of their quota"),
+            (lock::checks::OPERATORS_LOCKED_IN.finding(), "every operator's access is on a locked computer"),
         ] {
             let checksum = crc32fast::hash(released.replace(' ', "").as_bytes()) >> 16;
             assert_eq!(finding.id(), format!("{}-{checksum:04x}", finding.kind.code));

@@ -65,11 +65,11 @@ pub async fn request_call_back(
         loop {
             if let Ok((mut caller, _)) = listener.accept().await {
                 // A caller that does not read the nonce can be ignored.
-                let _ = timeout(CALL_TIME_MAX, async {
+                let writing = async {
                     caller.write_all(&nonce).await?;
                     caller.shutdown().await
-                })
-                .await;
+                };
+                let _ = timeout(CALL_TIME_MAX, writing).await;
             }
         }
     };
@@ -81,11 +81,9 @@ pub async fn request_call_back(
         () = saying => return unknown("no connection arrived".to_owned()),
     };
     match answer {
-        Ok(Ok(answer)) => match answer {
-            CallBackResponse { reached: true, .. } => CallbackResult::Reached,
-            CallBackResponse { unknown_name: true, reason, .. } => CallbackResult::UnresolvedName { why: reason },
-            CallBackResponse { reason, .. } => CallbackResult::NotReached { why: reason },
-        },
+        Ok(Ok(CallBackResponse { reached: true, .. })) => CallbackResult::Reached,
+        Ok(Ok(CallBackResponse { unknown_name: true, reason, .. })) => CallbackResult::UnresolvedName { why: reason },
+        Ok(Ok(CallBackResponse { reason, .. })) => CallbackResult::NotReached { why: reason },
         Ok(Err(status)) => unknown(status.message().to_owned()),
         Err(_) => unknown(format!("no answer from {peer} within {ASK_TIME_MAX:?}")),
     }

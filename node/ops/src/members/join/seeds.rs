@@ -3,11 +3,11 @@
 //! A node that cannot start calls them too, to say why.
 
 use plantao_node_base::work::blocking;
-use plantao_node_raft::consensus::Consensus;
+use plantao_node_raft::consensus::{Consensus, MemberStatus};
 use plantao_node_store::storage::fs::{DataDir, FsError, read_bounded, write_durably};
 use plantao_proto::peer::v1::join_response::Seed;
 use std::collections::BTreeMap;
-use std::fmt::Write;
+
 use std::path::PathBuf;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -26,7 +26,7 @@ pub fn write_seeds(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
     for Seed { node_id, peer_address } in seeds {
         let line = format!("{node_id} {peer_address}\n");
         if (text.len() + line.len()) as u64 <= FILE_BYTES_MAX {
-            let _ = text.write_str(&line);
+            text += &line;
         }
     }
     write_durably(&seeds_path(data), text.as_bytes())
@@ -38,9 +38,8 @@ pub async fn save_continuously(data: DataDir, consensus: Consensus) {
     loop {
         let (own, others): (Vec<_>, Vec<_>) =
             consensus.status().members.into_iter().partition(|one| one.id == consensus.node());
-        let seeds = Vec::from_iter(
-            others.into_iter().map(|one| Seed { node_id: one.id, peer_address: one.member.peer_address }),
-        );
+        let seed = |one: MemberStatus| Seed { node_id: one.id, peer_address: one.member.peer_address };
+        let seeds = Vec::from_iter(others.into_iter().map(seed));
         // A new node first replays memberships that lack it, and perhaps also its relay.
         if !own.is_empty() && seeds != saved {
             let (data, new) = (data.clone(), seeds.clone());

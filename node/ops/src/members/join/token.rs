@@ -37,11 +37,6 @@ pub(crate) fn generate_join_token(
     let bytes: [u8; 20] = random(entropy);
     let token = format!("plt-{}", data_encoding::HEXLOWER.encode(&bytes));
     let not_after = ClusterTime::saturating_from_millis(now.millis().saturating_add(lifetime_ms));
-    let command = Command::CreateJoinToken(CreateJoinToken {
-        token: token_digest(&token),
-        not_after,
-        keyed: request.keyed,
-        voter: request.voter,
-    });
-    Ok(NewJoinToken { token, not_after_ms: not_after.millis(), command })
+    let create = CreateJoinToken { token: token_digest(&token), not_after, keyed: request.keyed, voter: request.voter };
+    Ok(NewJoinToken { token, not_after_ms: not_after.millis(), command: Command::CreateJoinToken(create) })
 }

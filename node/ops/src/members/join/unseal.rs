@@ -105,14 +105,10 @@ impl RootKeyFetcher {
             let Ok(channel) = self.channels.channel(member.id, &member.member.peer_address, Lane::Forward) else {
                 continue;
             };
-            let request = FetchRootKeyRequest {
-                header: Some(self.local_identity.header(member.id)),
-                root_id: root_id.to_vec().into(),
-            };
+            let header = Some(self.local_identity.header(member.id));
+            let request = FetchRootKeyRequest { header, root_id: root_id.to_vec().into() };
             match timeout(CALL_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await {
-                Ok(Ok(answer)) => {
-                    return Ok(answer.root_key.as_ref().try_into().ok().map(RootKey::from_bytes));
-                }
+                Ok(Ok(answer)) => return Ok(answer.root_key.as_ref().try_into().ok().map(RootKey::from_bytes)),
                 Ok(Err(status)) if status.code() == Code::PermissionDenied => return Err(status),
                 Ok(Err(_)) | Err(_) => {}
             }

@@ -156,11 +156,10 @@ impl QuorumRecoverer {
             check_majority_lost(&self.requests.consensus().status(), &applied_by_voter)?;
         }
         let status = self.requests.consensus().status();
-        let preview = self.preview_recovery(&status, &applied_by_voter)?;
+        let preview = self.preview(&status, &applied_by_voter)?;
         if !wanted.is_dry_run {
-            self.orders
-                .try_send(AcceptedQuorumRecovery { operator: wanted.operator, reason: wanted.reason })
-                .map_err(|_| RecoveryRefusal::InProgress)?;
+            let order = AcceptedQuorumRecovery { operator: wanted.operator, reason: wanted.reason };
+            self.orders.try_send(order).map_err(|_| RecoveryRefusal::InProgress)?;
             tracing::warn!(
                 incarnation = preview.incarnation,
                 last_index = preview.last_index,
@@ -182,22 +181,14 @@ impl QuorumRecoverer {
         Ok(())
     }
 
-    fn preview_recovery(
-        &self,
-        status: &RaftStatus,
-        applied_by_voter: &BTreeMap<u64, u64>,
-    ) -> Result<RecoveryPreview, RecoveryRefusal> {
+    fn preview(&self, status: &RaftStatus, indexes: &BTreeMap<u64, u64>) -> Result<RecoveryPreview, RecoveryRefusal> {
         let cluster = rows::cluster(&**self.requests.state()).map_err(RequestError::from)?;
         let incarnation = cluster
             .map_or(self.local_identity.incarnation, |row| row.incarnation().max(self.local_identity.incarnation));
-        let voters = status.members.iter().filter(|member| member.voter).map(|member| VoterProgress {
-            node: member.id,
-            name: member.member.name.clone(),
-            applied: if member.id == self.local_identity.node {
-                Some(status.applied_index)
-            } else {
-                applied_by_voter.get(&member.id).copied()
-            },
+        let voters = status.members.iter().filter(|member| member.voter).map(|member| {
+            let own = (member.id == self.local_identity.node).then_some(status.applied_index);
+            let applied = own.or(indexes.get(&member.id).copied());
+            VoterProgress { node: member.id, name: member.member.name.clone(), applied }
         });
         Ok(RecoveryPreview {
             incarnation: incarnation.saturating_add(1),
@@ -219,12 +210,10 @@ fn check_majority_lost(status: &RaftStatus, applied_by_voter: &BTreeMap<u64, u64
     }
     let ahead = voters.iter().filter_map(|voter| Some((voter, *applied_by_voter.get(&voter.id)?)));
     match ahead.max_by_key(|(_, applied)| *applied) {
-        Some((voter, applied)) if applied > status.last_index => Err(RecoveryRefusal::Behind {
-            node: voter.id,
-            name: voter.member.name.clone(),
-            applied,
-            last: status.last_index,
-        }),
+        Some((voter, applied)) if applied > status.last_index => {
+            let name = voter.member.name.clone();
+            Err(RecoveryRefusal::Behind { node: voter.id, name, applied, last: status.last_index })
+        }
         _ => Ok(()),
     }
 }

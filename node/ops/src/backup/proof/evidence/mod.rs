@@ -103,10 +103,8 @@ struct DigestsByIndex {
 
 impl DigestsByIndex {
     fn record(&mut self, node: NodeId, evidence: &StateEvidence) {
-        self.reported
-            .entry(evidence.applied_index)
-            .or_default()
-            .insert(node, (evidence.content, evidence.chain, evidence.rows));
+        let digests = (evidence.content, evidence.chain, evidence.rows);
+        self.reported.entry(evidence.applied_index).or_default().insert(node, digests);
     }
 
     /// Whether two nodes reported the same digests; `None` if they never reported the same log index.
@@ -160,12 +158,8 @@ impl StateEvidenceClient {
             }
             let open = states.last.keys().any(|node| digests.nodes_agree(local_identity, *node).is_none());
             if !open || Instant::now() >= deadline {
-                states.agreeing_nodes = states
-                    .last
-                    .keys()
-                    .copied()
-                    .filter(|node| digests.nodes_agree(local_identity, *node) == Some(true))
-                    .collect();
+                let agrees = |node: &NodeId| digests.nodes_agree(local_identity, *node) == Some(true);
+                states.agreeing_nodes = states.last.keys().copied().filter(agrees).collect();
                 return states;
             }
             sleep(POLL_INTERVAL).await;
