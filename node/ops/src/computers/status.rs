@@ -70,7 +70,7 @@ pub(crate) fn backup_faults(requests: &Requests, row: &ComputerRow, status: Back
     // restic's pruning may delete packs that no index names before it replaces the index.
     let name = &row.name;
     let is_pruning = row.damage.is_none() && row.may_prune(requests.consensus().cluster_time());
-    let faults = hide_all_but_first([
+    let mut faults = hide_all_but_first([
         (status.state == ComputerBackupState::NeedsRepair && !is_pruning).then(|| COMPUTER_DAMAGED.with([name])),
         status.is_expired.then(|| COMPUTER_EXPIRED.with([name])),
         row.failed_at.map(|_| COMPUTER_FAILED.with([name])),
@@ -78,11 +78,10 @@ pub(crate) fn backup_faults(requests: &Requests, row: &ComputerRow, status: Back
         needs_new_script(requests.view(), row, status)?.then(|| OLD_SCRIPT.with([name])),
     ]);
     // The old script is the likely cause of a late backup, so that task stays visible beside the fault.
-    let shown = |fault: Finding| Finding {
-        is_hidden: fault.is_hidden && !(fault.is_of_kind(&OLD_SCRIPT) && status.is_late),
-        ..fault
-    };
-    Ok(faults.into_iter().map(|fault| shown(fault).about(0, name)).collect())
+    for fault in &mut faults {
+        fault.is_hidden &= !(fault.is_of_kind(&OLD_SCRIPT) && status.is_late);
+    }
+    Ok(faults.into_iter().map(|fault| fault.about(0, name)).collect())
 }
 
 pub(crate) fn check_computer_backups(requests: &Requests, findings: &mut Vec<Finding>) -> Result<()> {

@@ -5,8 +5,7 @@
 
 use plantao_node_rules::clinic::images::ChunkHolders;
 use plantao_node_rules::rows::PartId;
-use plantao_node_rules::security::computers;
-use plantao_node_rules::security::computers::ComputerRow;
+use plantao_node_rules::security::computers::{self, ComputerRow};
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
 
 /// The copy rate is measured over this number of recent files.

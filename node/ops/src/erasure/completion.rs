@@ -4,8 +4,7 @@ use plantao_net::identity::Identity;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::patients::PatientRegistry;
 use plantao_node_clinic::pipeline::{Error, Requests, propose_as_node};
-use plantao_node_rules::model::wait_clock;
-use plantao_node_rules::model::wait_clock::{DAY_MINUTES, STEP_MINUTES};
+use plantao_node_rules::model::wait_clock::{self, DAY_MINUTES, STEP_MINUTES};
 use plantao_node_rules::security::privacy;
 use plantao_node_rules::security::privacy::{
     CountMinutes, DRAINED_REPORT_TTL_MS, Erase, ErasureProgress, NoteDrained, Sweep,

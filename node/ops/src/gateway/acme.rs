@@ -8,8 +8,7 @@ use instant_acme::{
     Account, AuthorizationStatus, BodyWrapper, BytesResponse, CertificateIdentifier, ChallengeType, HttpClient,
     Identifier, NewAccount, NewOrder, OrderStatus, RetryPolicy, RevocationRequest,
 };
-use plantao_net::transport;
-use plantao_net::transport::GatewayCertificate;
+use plantao_net::transport::{self, GatewayCertificate};
 use plantao_node_clinic::people::gateway_secrets::AcmeAccount;
 use plantao_node_rules::ClusterTime;
 use plantao_text::Phrase;

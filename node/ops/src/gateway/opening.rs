@@ -102,11 +102,7 @@ impl GatewayDraft {
 
 impl Gateway {
     /// Opens the gateway. `Ok(Some(reason))` means that it is open, but an exposed certificate could not be revoked.
-    pub(crate) async fn open_gateway(
-        &self,
-        operator: Actor,
-        request: OpenRequest,
-    ) -> Result<Option<String>, OpenError> {
+    pub(crate) async fn open(&self, operator: Actor, request: OpenRequest) -> Result<Option<String>, OpenError> {
         let _turn = self.shared.operator_lock.lock().await;
         let mut previous = self.check_and_load_gateway(&request).await?;
         let account = match &request.source {
@@ -132,7 +128,7 @@ impl Gateway {
         Ok(retiring.await.err().map(|error| format!("{error:#}")))
     }
 
-    pub(crate) async fn close_gateway(&self, operator: Actor) -> Result<(), Error> {
+    pub(crate) async fn close(&self, operator: Actor) -> Result<(), Error> {
         let _turn = self.shared.operator_lock.lock().await;
         self.requests().catch_up().await?;
         let Some(row) = self.config_row()?.filter(|row| row.is_open) else { return Ok(()) };

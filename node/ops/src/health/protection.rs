@@ -4,8 +4,7 @@ use crate::backup::archive::ArchiveState;
 use crate::backup::copies::BackupCopy;
 use crate::backup::drill::DRILLS_READ_MAX;
 use crate::backup::plugged_disk::PluggedDisk;
-use crate::backup::proof;
-use crate::backup::proof::Prover;
+use crate::backup::proof::{self, Prover};
 use crate::computers::status;
 use crate::health::node_components::NodeComponents;
 use crate::signals::cached::Cached;
@@ -81,7 +80,7 @@ impl Protection {
             backups.iter().filter(|one| one.is_offline()).min_by_key(|one| (!one.is_restorable(), one.age_ms()));
         let mut computers = status::backup_statuses(&self.requests, computer_rows::computers(view)?)?;
         computers.retain(|(_, status)| status.state != BackupState::Removed);
-        let computers = computers.into_iter().map(|(row, status)| computer_facts(&self.requests, row, status, now));
+        let computers = computers.into_iter().map(|(row, status)| self.computer_facts(row, status, now));
         let last_period = archive.periods.last().filter(|_| archive.state == ArchiveState::Running);
         Ok(ProtectionFacts {
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
@@ -100,6 +99,13 @@ impl Protection {
             left_out: import_sources::incomplete_sources(&self.requests)?,
             computers: computers.collect::<Result<_, _>>()?,
         })
+    }
+
+    fn computer_facts(&self, row: ComputerRow, status: BackupStatus, now: ClusterTime) -> Result<ComputerFacts, Error> {
+        let fault = status::backup_faults(&self.requests, &row, status)?.first().map(|fault| fault.sentences());
+        let fault = fault.map(|[what, _]| plantao_messages::Lang::PtBr.say(what));
+        let protected_ms_ago = status.last_protected.map(|at| now.millis() - at.millis());
+        Ok(ComputerFacts { name: row.name, protected_ms_ago, fault })
     }
 
     /// Returns the period of the last 30 days.
@@ -159,20 +165,6 @@ fn summarize_copy_proof(report: &proof::ProofReport) -> CopyFacts {
         is_simulated: report.verdict() == proof::ProofVerdict::HoldsSimulated,
         nodes: nodes.collect(),
     }
-}
-
-fn computer_facts(
-    requests: &Requests,
-    row: ComputerRow,
-    status: BackupStatus,
-    now: ClusterTime,
-) -> Result<ComputerFacts, Error> {
-    let fault = status::backup_faults(requests, &row, status)?.first().map(|fault| fault.sentences());
-    Ok(ComputerFacts {
-        name: row.name,
-        protected_ms_ago: status.last_protected.map(|at| now.millis() - at.millis()),
-        fault: fault.map(|[what, _]| plantao_messages::Lang::PtBr.say(what)),
-    })
 }
 
 fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<DrillFacts>, Error> {

@@ -80,7 +80,8 @@ pub async fn force_election(
             return Ok(ElectionOutcome { term: now.term, changed: true, leader_silent: contact });
         }
         if Instant::now() >= deadline {
-            forced.clear();
+            // Forget the operator, because this node was not elected.
+            forced.take_operator_and_reason();
             return Err(not_elected_error(consensus, &now));
         }
         // Retry, because the other voters may have heard the old leader a moment longer than this node did.

@@ -34,12 +34,7 @@ impl ForcedElectionAuthor {
         *self.pending.lock().unwrap_or_else(PoisonError::into_inner) = Some((actor, reason.to_owned()));
     }
 
-    /// Forgets the operator, because this node was not elected.
-    pub(super) fn clear(&self) {
-        self.take_operator_and_reason();
-    }
-
-    fn take_operator_and_reason(&self) -> Option<(Actor, String)> {
+    pub(super) fn take_operator_and_reason(&self) -> Option<(Actor, String)> {
         self.pending.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 }
@@ -85,7 +80,7 @@ async fn audit_forced_election(requests: &Requests, actor: Actor, change: &Leade
             warn!(term = change.term, %rejection, "a failover has no reason in the trail")
         }
         Ok(_) => {}
-        Err(error) => warn!(term = change.term, %error, "a failover has no reason in the trail"),
+        Err(error) => warn!(term = change.term,%error, "a failover has no reason in the trail"),
     }
 }
 

@@ -2,7 +2,7 @@
 //! checks that need Raft's membership.
 
 use super::Error;
-use plantao_node_clinic::pipeline::Requests;
+use plantao_node_clinic::pipeline::{self, Requests};
 use plantao_node_rules::ops::leadership::{LeadershipPolicyChange, SetLeadershipPolicy};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome, rows};
 
@@ -18,8 +18,7 @@ pub async fn change_policy(
 ) -> Result<bool, Error> {
     if let LeadershipPolicyChange::Drain { node } | LeadershipPolicyChange::StartNodeMaintenance { node, .. } = &change
     {
-        let policy =
-            rows::leadership_policy(&**requests.state()).map_err(plantao_node_clinic::pipeline::Error::from)?;
+        let policy = rows::leadership_policy(&**requests.state()).map_err(pipeline::Error::from)?;
         let members = requests.consensus().status().members;
         let stays = |id: u64| id != node.get() && !policy.is_drained(NodeId(id), requests.consensus().cluster_time());
         if !members.iter().any(|member| member.voter && stays(member.id)) {

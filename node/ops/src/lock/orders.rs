@@ -15,6 +15,7 @@ use tokio::time::timeout;
 /// Timeout of each step that may meet a silent node, a hanging disk or a lost majority. A person waits for two such steps.
 const STEP_TIME_MAX: Duration = Duration::from_millis(2_500);
 
+type LockSummaries = BTreeMap<NodeId, LockSummary>;
 type OrdersByUnit = BTreeMap<NodeId, UnlockOrders>;
 /// Ledgers, keyed by the node id of the locked unit.
 pub(super) type Ledgers = BTreeMap<NodeId, UnlockLedger>;
@@ -39,11 +40,7 @@ pub(crate) struct LockSummary {
 type Result<T, E = ViewFault> = std::result::Result<T, E>;
 
 impl ServerLocks {
-    pub(crate) async fn summarize_locks(
-        &self,
-        units: &[NodeId],
-        stolen_ms: Option<i64>,
-    ) -> Result<BTreeMap<NodeId, LockSummary>> {
+    pub(crate) async fn summarize_locks(&self, units: &[NodeId], stolen_ms: Option<i64>) -> Result<LockSummaries> {
         // Ask all members, because a thief who has unlocked a unit can remove its unlock servers from the row.
         let members = self.consensus().status().members;
         let nodes = members.iter().map(|member| NodeId(member.id)).filter(|_| !units.is_empty()).collect();

@@ -173,9 +173,8 @@ impl ServerLocks {
         let owner = self.removal_confirmation_keys()?.into_iter().rfind(|(_, own)| own == key);
         let node = owner.map(|(node, _)| node).filter(has_left);
         if let Some(node) = node.filter(|_| has_locked) {
-            ReplicatedFactTopic::LockConfirmed(node)
-                .post(HEXLOWER.encode(key), self.requests(), &self.identity())
-                .await?;
+            let key = HEXLOWER.encode(key);
+            ReplicatedFactTopic::LockConfirmed(node).post(key, self.requests(), &self.identity()).await?;
         }
         Ok(node)
     }

@@ -47,14 +47,11 @@ pub(super) struct LostOutboxWatcher {
 }
 
 impl LostOutboxWatcher {
-    pub(super) fn new(requests: Requests, identity: Identity) -> Self {
-        Self { requests, identity, contacts: BTreeMap::new() }
-    }
-
-    pub(super) async fn run(mut self) {
+    pub(super) async fn run(requests: Requests, identity: Identity) {
+        let mut watcher = Self { requests, identity, contacts: BTreeMap::new() };
         loop {
             sleep(POLL_INTERVAL).await;
-            if let Err(error) = self.run_once().await {
+            if let Err(error) = watcher.run_once().await {
                 debug!(%error, "lost outboxes are noted later");
             }
         }

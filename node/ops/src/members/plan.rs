@@ -173,7 +173,7 @@ pub(super) fn plan_membership(
     let waits_for_files =
         |it: &PendingChange| matches!(it.wait, WaitReason::Copying { .. } | WaitReason::OnlyCopy { .. });
     if plan.pending.iter().all(waits_for_files)
-        && let Some((old, new)) = find_vote_to_move(desired, status, policy)
+        && let Some((old, new)) = vote_to_move(desired, status, policy)
     {
         let step = MembershipStep::RecordReplacement { old, new, keep_old: true };
         plan.add_pending(new, DesiredRole::Voter, WaitReason::Next, Some(step));
@@ -296,11 +296,7 @@ fn plan_vote_changes(desired: &DesiredMembership, status: &RaftStatus, plan: &mu
 
 /// The voter that should give its vote to a learner, and that learner. The voter has been silent for too long, or is in a site
 /// that has a majority of the votes.
-fn find_vote_to_move(
-    desired: &DesiredMembership,
-    status: &RaftStatus,
-    policy: ReplacementPolicy,
-) -> Option<(u64, u64)> {
+fn vote_to_move(desired: &DesiredMembership, status: &RaftStatus, policy: ReplacementPolicy) -> Option<(u64, u64)> {
     let after = policy.after?;
     let crowding = |changes: &[MemberChange]| {
         let verdict = check_membership_change(desired, status, changes, FilesOnLeavingNodes::default()).ok()?;

@@ -317,7 +317,7 @@ fn maintenance_freezes_only_the_maintained_nodes_voter_role() {
     let moved = |maintained| {
         let policy =
             ReplacementPolicy { after: Some(SECOND * 5), node_in_maintenance: Some(NodeId(maintained)), ..NEVER };
-        find_vote_to_move(&desired_membership(&[V, V, V, L, L]), &leader_status(&nodes), policy)
+        vote_to_move(&desired_membership(&[V, V, V, L, L]), &leader_status(&nodes), policy)
     };
     assert_eq!([2, 3, 4].map(moved), [Some((3, 4)), None, Some((3, 5))]);
 }

@@ -192,13 +192,13 @@ impl MembershipReconciler {
 
     /// Reconciles the membership for as long as the node runs.
     pub async fn run(self) {
-        let lost_outboxes = LostOutboxWatcher::new(self.requests.clone(), self.identity.clone());
+        let lost_outboxes = LostOutboxWatcher::run(self.requests.clone(), self.identity.clone());
         let silence = |node| {
             let status = self.requests.consensus().status();
             let unheard = || if node == status.node { Duration::ZERO } else { self.leading_for() };
             status.member(node).and_then(|member| member.silent_for).unwrap_or_else(unheard)
         };
-        tokio::join!(self.reconcile(), self.departures.run(silence), lost_outboxes.run());
+        tokio::join!(self.reconcile(), self.departures.run(silence), lost_outboxes);
     }
 
     async fn reconcile(&self) {

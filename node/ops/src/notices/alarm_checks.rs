@@ -1,15 +1,13 @@
 //! Tests the path of an alarm before it is needed: each node's way to the mail server, and the leader's call to an outside monitor.
 
-use super::smtp;
-use super::{Notices, POLL_INTERVAL};
+use super::{Notices, POLL_INTERVAL, smtp};
 use crate::health::claims::{JudgedClaim, causes};
 use crate::signals::links;
 use crate::signals::mail_check::MailAttempt;
 use anyhow::{anyhow, ensure};
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use plantao_messages::notices as say;
-use plantao_net::transport;
-use plantao_net::transport::Network;
+use plantao_net::transport::{self, Network};
 use plantao_node_base::config::address::is_loopback;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_rules::Interval;

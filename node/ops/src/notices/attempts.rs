@@ -24,6 +24,8 @@ const QUICK_ATTEMPTS: u32 = 20;
 /// A notice is given up after as long as a mail server would keep trying (RFC 5321, 4.5.4.1).
 const GIVE_UP_AFTER_MS: i64 = 5 * 86_400_000;
 
+pub(super) type SendResult = Result<(), SmtpRefusal>;
+
 /// One notice for one recipient.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct NoticeDelivery {
@@ -137,13 +139,7 @@ impl DeliverySchedule {
         self.attempts.insert(delivery, DeliveryAttempt::Running { since: now, tries });
     }
 
-    pub(super) fn end_attempt(
-        &mut self,
-        delivery: &NoticeDelivery,
-        result: Result<(), SmtpRefusal>,
-        pause: Duration,
-        now: Instant,
-    ) {
+    pub(super) fn end_attempt(&mut self, delivery: &NoticeDelivery, result: SendResult, pause: Duration, now: Instant) {
         let Some(attempt) = self.attempts.get_mut(delivery) else { return };
         let DeliveryAttempt::Running { tries, .. } = *attempt else { return };
         *attempt = match result {

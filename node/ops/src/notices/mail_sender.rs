@@ -1,6 +1,6 @@
 //! Runs the attempts that `attempts` chooses, side by side, so that the caller never waits for the mail server.
 
-use super::attempts::{DeliverySchedule, NoticeDelivery};
+use super::attempts::{DeliverySchedule, NoticeDelivery, SendResult};
 use super::smtp::{self, SmtpRefusal};
 use super::{Notices, wording};
 use crate::signals::mail_check::MailAttempt;
@@ -16,7 +16,7 @@ use tracing::warn;
 #[derive(Default)]
 pub(super) struct MailSender {
     pub(super) attempts: DeliverySchedule,
-    running: JoinSet<(NoticeDelivery, Result<(), SmtpRefusal>)>,
+    running: JoinSet<(NoticeDelivery, SendResult)>,
 }
 
 impl MailSender {

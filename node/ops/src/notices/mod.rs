@@ -149,11 +149,11 @@ impl Notices {
                 if problem.is_some() && !incident.is_relapse && downtime.is_intermittent(self.after) {
                     notice.body += say::INTERMITTENT_NOTE;
                 }
-                due.push((last, incident, notice));
+                due.push(QueueNotice { seen: last, incident, notice: Some(notice) });
             }
         }
-        for (last, incident, notice) in due {
-            self.queue_incident_notice(last, incident, Some(notice)).await?;
+        for entry in due {
+            self.queue(entry).await?;
         }
         // After a start, the first majority would report the slowest node as missing.
         let is_settled = leads && condition.lasting >= self.after;
@@ -186,15 +186,11 @@ impl Notices {
         trouble: Option<&ProblemNotice>,
         since: ClusterTime,
     ) -> Option<(NoticeIncident, Notice)> {
-        let turn = trouble.map_or(NoticeTopicHealth::Healthy { since }, |trouble| NoticeTopicHealth::Failing {
-            title: &trouble.title,
-            since,
-        });
+        let failing = trouble.map(|trouble| NoticeTopicHealth::Failing { title: &trouble.title, since });
+        let turn = failing.unwrap_or(NoticeTopicHealth::Healthy { since });
         // A node that has left cannot fail again, so the last message does not wait for an hour of calm.
-        let last = last.map(|last| NoticeIncident {
-            is_relapse: last.is_relapse && !self.is_about_removed_node(topic),
-            ..last.clone()
-        });
+        let is_relapse = last.is_some_and(|last| last.is_relapse && !self.is_about_removed_node(topic));
+        let last = last.map(|last| NoticeIncident { is_relapse, ..last.clone() });
         let incident = NoticeIncident::next_incident(topic, last.as_ref(), turn, self.now(), 0)?;
         let moment = wording::format_time(&self.zone, since);
         let (subject, body) = match trouble {
@@ -245,7 +241,7 @@ impl Notices {
             }
             None => None,
         };
-        self.queue_incident_notice(last, schedule_row(MONTHLY_REPORT_TOPIC, month), notice).await
+        self.queue(QueueNotice { seen: last, incident: schedule_row(MONTHLY_REPORT_TOPIC, month), notice }).await
     }
 
     /// Whether the next monthly report is due. The check allows for leaders in other time zones, whose month starts hours apart.
@@ -258,13 +254,8 @@ impl Notices {
         Ok(say::monthly_report_mail(&month, &self.todo.report(TodoReader::Owner, period).await?.monthly_report_lines()))
     }
 
-    async fn queue_incident_notice(
-        &self,
-        seen: Option<NoticeIncident>,
-        incident: NoticeIncident,
-        notice: Option<Notice>,
-    ) -> Result<(), Error> {
-        let command = Command::QueueNotice(QueueNotice { seen, incident, notice });
+    async fn queue(&self, entry: QueueNotice) -> Result<(), Error> {
+        let command = Command::QueueNotice(entry);
         propose_as_node(&self.requests, &self.identity, command).await?.confirmed_version().map(drop)
     }
 

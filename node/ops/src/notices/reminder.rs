@@ -7,7 +7,7 @@ use crate::health::todo::TodoEntry;
 use plantao_messages::{Lang, notices as say};
 use plantao_net::archive::DAY_MS;
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_rules::ops::notices::{Notice, NoticeIncident};
+use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice};
 use plantao_node_rules::{ClusterTime, rows};
 
 /// In the row of this topic, `since` is the last reading, `title` has the ids of that reading, and `ended` is the last e-mail.
@@ -21,7 +21,9 @@ impl Notices {
         let now = self.now();
         let mut row = schedule_row(TOPIC, now);
         // The day of the installation is quiet.
-        let Some(last) = rows::incident(view, TOPIC)? else { return self.queue_incident_notice(None, row, None).await };
+        let Some(last) = rows::incident(view, TOPIC)? else {
+            return self.queue(QueueNotice { seen: None, incident: row, notice: None }).await;
+        };
         // The monthly report has the whole list, and counts as a reminder.
         let is_reported =
             rows::incident(view, MONTHLY_REPORT_TOPIC)?.is_some_and(|report| self.is_monthly_report_due(&report));
@@ -40,7 +42,7 @@ impl Notices {
         if notice.is_none() && !is_reported {
             row.ended = last.ended;
         }
-        self.queue_incident_notice(Some(last), row, notice).await
+        self.queue(QueueNotice { seen: Some(last), incident: row, notice }).await
     }
 }
 

@@ -14,10 +14,9 @@ use plantao_messages::notices::ProblemNotice;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_raft::consensus::MemberStatus;
-use plantao_node_rules::codec;
 use plantao_node_rules::ops::backup::active_mail_settings;
-use plantao_node_rules::ops::notices::{Notice, NoticeIncident};
-use plantao_node_rules::rows;
+use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice};
+use plantao_node_rules::{codec, rows};
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use std::path::Path;
 use std::time::Duration;
@@ -73,7 +72,7 @@ impl MinorityNotifier {
             };
             let next = self.unlogged.clone().or_else(|| ended().map(|(incident, notice)| (incident, Some(notice))));
             if let Some((incident, notice)) = next {
-                notices.queue_incident_notice(logged, incident, notice).await?;
+                notices.queue(QueueNotice { seen: logged, incident, notice }).await?;
             }
             return Ok(());
         }

@@ -29,12 +29,10 @@ pub(crate) fn import_faults(requests: &Requests) -> Result<Vec<Finding>, ViewFau
 }
 
 fn incomplete_import_notice(finding: &Finding) -> plantao_messages::notices::ProblemNotice {
-    let (problems, stopped_tables) = (finding.named_value("problems").parse(), finding.named_value("tables").parse());
-    plantao_messages::notices::ProblemNotice::incomplete_import(&IncompleteImport {
-        source: finding.subject.clone(),
-        problems: problems.unwrap_or_default(),
-        stopped_tables: stopped_tables.unwrap_or_default(),
-    })
+    let problems = finding.named_value("problems").parse().unwrap_or_default();
+    let stopped_tables = finding.named_value("tables").parse().unwrap_or_default();
+    let import = IncompleteImport { source: finding.subject.clone(), problems, stopped_tables };
+    plantao_messages::notices::ProblemNotice::incomplete_import(&import)
 }
 
 /// The sources that are expected again, by name.
@@ -56,10 +54,9 @@ pub(crate) fn late_sources(requests: &Requests) -> Result<Vec<String>, ViewFault
 pub(crate) fn incomplete_sources(requests: &Requests) -> Result<Vec<IncompleteImport>, ViewFault> {
     let all = rows::source_states(&**requests.state())?.into_iter().map(|(source, memory)| (source, memory.shortfall));
     let short = all.filter(|(_, shortfall)| *shortfall != ImportOmissionCounts::default());
-    let import = |(source, ImportOmissionCounts { problems, stopped_tables })| IncompleteImport {
-        source,
-        problems,
-        stopped_tables,
-    };
-    Ok(short.map(import).collect())
+    let mut incomplete = Vec::new();
+    for (source, ImportOmissionCounts { problems, stopped_tables }) in short {
+        incomplete.push(IncompleteImport { source, problems, stopped_tables });
+    }
+    Ok(incomplete)
 }

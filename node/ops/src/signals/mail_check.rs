@@ -4,9 +4,8 @@
 
 use minicbor::{Decode, Encode};
 use plantao_node_clinic::pipeline::board::subtract_duration;
-use plantao_node_rules::ClusterTime;
-use plantao_node_rules::codec;
 use plantao_node_rules::ops::notices::{MailSettings, Notice, Password};
+use plantao_node_rules::{ClusterTime, codec};
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

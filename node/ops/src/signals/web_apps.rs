@@ -9,8 +9,7 @@
 //! The addresses are in a file and not in rows, because a file needs no format level and disappears with the server that it
 //! describes.
 
-use crate::signals::finding;
-use crate::signals::finding::kinds;
+use crate::signals::finding::{self, kinds};
 use plantao_messages::claims::Claim;
 use plantao_node_base::work;
 use plantao_node_clinic::metrics::PAGES_SILENT;

@@ -12,13 +12,12 @@
 
 use crate::members::peer_address;
 use crate::signals::finding::{Finding, kinds};
-use plantao_node_clinic::pipeline::{Consistency, Error, Requests, WriteResult};
+use plantao_node_clinic::pipeline::{Consistency, Error, Requests};
 use plantao_node_raft::consensus::{Consensus, LocalIdentity, NodeVersion, fetch_versions};
 use plantao_node_raft::transport::PeerChannels;
 use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::layout::DesiredRole;
-use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::ops::upgrade::{LEVEL_SERVED, LevelRow, NodeLevelSupport, RaiseLevel};
+use plantao_node_rules::ops::upgrade::{self, LEVEL_SERVED, LevelRow, NodeLevelSupport, RaiseLevel};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome, Rejection, Role, layout, rows};
 use plantao_node_store::storage::metadata::level::{LEVEL_FIRST, PROGRAM_VERSION};
 use plantao_proto::refusal::refusal_with_help;
@@ -174,8 +173,7 @@ impl Upgrades {
             return Ok((status.level, false));
         }
         let command = Command::RaiseLevel(RaiseLevel { seen, to, programs, reason });
-        let WriteResult { outcome, .. } = self.requests.propose_once(actor, command).await?;
-        match outcome {
+        match self.requests.propose_once(actor, command).await?.outcome {
             Outcome::Confirmed { version, changed, .. } => Ok((version, changed)),
             Outcome::Rejected(rejection) => Err(UpgradeRefusal::Rules(rejection)),
             Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Err(Error::Unknown.into()),
@@ -189,9 +187,8 @@ impl Upgrades {
         let started_at = Instant::now();
         let mut logged = None;
         while !consensus.levels().is_level_served() {
-            if let (Some(finding), Ok(status)) =
-                (unsupported_format_finding(consensus), self.survey_node_programs().await)
-            {
+            let finding = unsupported_format_finding(consensus);
+            if let (Some(finding), Ok(status)) = (finding, self.survey_node_programs().await) {
                 let is_ready =
                     |one: &&NodeProgram| one.program.as_ref().is_some_and(|it| it.version == PROGRAM_VERSION);
                 let waits_for: Vec<_> = status.nodes.iter().filter(|one| !is_ready(one)).map(|one| &one.name).collect();

@@ -1,7 +1,6 @@
 //! Errors of writing an archive and of restoring rows from it.
 
-use plantao_net::archive;
-use plantao_net::archive::{RestorablePeriod, Timeline};
+use plantao_net::archive::{self, RestorablePeriod, Timeline};
 use plantao_net::time::format_rfc3339;
 use plantao_node_rules::ViewFault;
 use plantao_node_store::storage::state;

@@ -9,10 +9,9 @@
 
 use plantao_node_rules::base::view::Row;
 use plantao_node_rules::clinic::patients::RegisterPatient;
-use plantao_node_rules::codec;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::security::rotation::RewrapKeys;
-use plantao_node_rules::{Command, Sealed, rows};
+use plantao_node_rules::{Command, Sealed, codec, rows};
 use plantao_node_store::storage::state::digest;
 
 const MAGIC: &[u8; 4] = b"PLTK";

@@ -11,14 +11,12 @@ use super::error::{AnyError, ReadError};
 use super::patient_keys;
 use super::sources::{ArchiveSources, ListedFile};
 use minicbor::Decode;
-use plantao_net::archive::{Catalog, FileKind};
+use plantao_net::archive::{Catalog, FileKind, RestorablePeriod};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_rules::base::view::Row;
-use plantao_node_rules::codec;
-use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
+use plantao_node_rules::ops::upgrade::{self, LEVEL_NEWEST};
 use plantao_node_rules::security::privacy;
-use plantao_node_rules::{ClusterId, ClusterTime, LogId, NodeId, Overlay, rows};
+use plantao_node_rules::{ClusterId, ClusterTime, LogId, NodeId, Overlay, codec, rows};
 use plantao_node_store::crypto::{StorageCipher, StorageKey};
 use plantao_node_store::storage::snapshot::SnapshotStore;
 use plantao_node_store::storage::state::checkpoint::StateOwner;
@@ -111,8 +109,8 @@ pub fn replay(
 fn choose_timeline(sources: &ArchiveSources, at_ms: Option<i64>) -> Result<(&[Catalog], u64), ReadError> {
     let mut all = Vec::new();
     for (timeline, periods) in sources.ancestry() {
-        match periods.iter().rfind(|period| at_ms.is_none_or(|at_ms| (period.from_ms..=period.to_ms).contains(&at_ms)))
-        {
+        let covers = |period: &&RestorablePeriod| at_ms.is_none_or(|at| (period.from_ms..=period.to_ms).contains(&at));
+        match periods.iter().rfind(covers) {
             Some(period) => return Ok((&timeline.catalogs, period.last)),
             None => all.extend(periods),
         }

@@ -79,15 +79,13 @@ impl ArchiveSeries {
             let entry = survey.entries.get(&format!("{folder}{}", name.path(digest)));
             sizes.extend(entry.map(|entry| (*name, entry.bytes)));
         }
+        head.until_ms = own_catalog.map_or(0, |catalog| catalog.head.until_ms);
+        head.erased = own_catalog.map(|catalog| catalog.head.erased.clone()).unwrap_or_default();
         let indexes =
             ours().filter(|(_, path)| FileName::parse(path).is_none()).map(|(path, _)| path.clone()).collect();
         let mut series = Self {
             indexes: [indexes, BTreeSet::new()].into(),
-            head: ArchiveHead {
-                until_ms: own_catalog.map_or(0, |catalog| catalog.head.until_ms),
-                erased: own_catalog.map(|catalog| catalog.head.erased.clone()).unwrap_or_default(),
-                ..head
-            },
+            head,
             // Each start writes all lists anew, which heals damaged ones.
             is_changed: true,
             periods: Vec::new(),

@@ -22,6 +22,8 @@ use std::fmt::Display;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::runtime::Handle;
 
+type Result<T, E = ReadError> = std::result::Result<T, E>;
+
 /// The secret that decrypts an archive.
 pub enum ArchiveSecret {
     /// The recovery key, used after a disaster.
@@ -69,12 +71,7 @@ impl ArchiveSources {
     /// # Errors
     /// A location cannot be read, none has an archive, one has an archive that the secret does not authenticate, or the archives
     /// hold several branches.
-    pub fn open(
-        runtime: Handle,
-        names: &[String],
-        secret: ArchiveSecret,
-        loss: LostFilePolicy,
-    ) -> Result<Self, ReadError> {
+    pub fn open(runtime: Handle, names: &[String], secret: ArchiveSecret, loss: LostFilePolicy) -> Result<Self> {
         Self::open_timeline(runtime, names, secret, loss, None)
     }
 
@@ -88,7 +85,7 @@ impl ArchiveSources {
         secret: ArchiveSecret,
         loss: LostFilePolicy,
         wanted: Option<&str>,
-    ) -> Result<Self, ReadError> {
+    ) -> Result<Self> {
         let locations = names.iter().map(|name| ArchiveLocation::open(name)).collect::<Result<Vec<_>, _>>()?;
         let (mut found, mut damaged_heads) = (Vec::new(), Vec::new());
         let mut recovery_keys = BTreeMap::new();
@@ -173,7 +170,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn outboxes(&self) -> Result<Vec<(String, usize)>, ReadError> {
+    pub fn outboxes(&self) -> Result<Vec<(String, usize)>> {
         let mut outboxes = Vec::new();
         for place in &self.locations {
             let count = self.runtime.block_on(place.count_outbox_requests())?;
@@ -235,7 +232,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn backup_copies(&self) -> Result<Vec<(CopyId, String)>, ReadError> {
+    pub fn backup_copies(&self) -> Result<Vec<(CopyId, String)>> {
         let mut copies = Vec::new();
         for place in &self.locations {
             copies.extend(self.copy_id(place)?.map(|id| (id, place.to_string())));
@@ -247,7 +244,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn oldest_key_file_times(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
+    pub fn oldest_key_file_times(&self) -> Result<Vec<(CopyId, i64)>> {
         let mut oldest = Vec::new();
         for place in &self.locations {
             oldest.extend(self.copy_id(place)?.zip(self.runtime.block_on(place.oldest_key_file_ms())?));
@@ -259,7 +256,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn last_updates(&self) -> Result<Vec<(CopyId, ClusterTime, u64)>, ReadError> {
+    pub fn last_updates(&self) -> Result<Vec<(CopyId, ClusterTime, u64)>> {
         let mut updates = Vec::new();
         for place in &self.locations {
             let id = self.copy_id(place)?;
@@ -283,7 +280,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// Something was lost, and the caller does not accept a loss.
-    pub fn check_loss(&self) -> Result<Vec<Text>, ReadError> {
+    pub fn check_loss(&self) -> Result<Vec<Text>> {
         let lost = Vec::from_iter(self.damage_report().lost.values().cloned());
         if lost.is_empty() || self.loss == LostFilePolicy::Accept { Ok(lost) } else { Err(ReadError::Loss(lost)) }
     }
@@ -292,7 +289,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn read_chunk(&self, id: ChunkId) -> Result<Option<Bytes>, ReadError> {
+    pub fn read_chunk(&self, id: ChunkId) -> Result<Option<Bytes>> {
         self.read_first_intact(&chunk_path(id.as_bytes()), |bytes| chunk_id(bytes) == id)
     }
 
@@ -300,7 +297,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn stored_chunk_ids(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
+    pub fn stored_chunk_ids(&self) -> Result<BTreeSet<ChunkId>> {
         let mut ids = BTreeSet::new();
         for place in &self.locations {
             let paths = self.runtime.block_on(place.list("chunks"))?.into_keys();
@@ -313,7 +310,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn chunks_in_lists(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
+    pub fn chunks_in_lists(&self) -> Result<BTreeSet<ChunkId>> {
         let mut ids = BTreeSet::new();
         for place in &self.locations {
             ids.extend(self.runtime.block_on(place.chunks_in_lists())?.into_iter().map(ChunkId::from_bytes));
@@ -325,7 +322,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn revoked_certificates(&self) -> Result<Option<Vec<u8>>, ReadError> {
+    pub fn revoked_certificates(&self) -> Result<Option<Vec<u8>>> {
         let mut unreadable = Vec::new();
         let catalogs = self.ancestry().into_iter().flat_map(|(timeline, _)| &timeline.catalogs);
         for file in catalogs.flat_map(|catalog| ListedFile::all_in_catalog(catalog, FileKind::Revoked)) {
@@ -340,7 +337,7 @@ impl ArchiveSources {
 
     /// Reads the keys of the restored timeline, and of an `ancestor` whose rows are replayed. They come from the most recent
     /// intact catalog of each. Other catalogs only fill in for damaged files.
-    pub(super) fn archived_keys(&self, ancestor: &[Catalog]) -> Result<ArchivedKeys, ReadError> {
+    pub(super) fn archived_keys(&self, ancestor: &[Catalog]) -> Result<ArchivedKeys> {
         let mut keys = ArchivedKeys::default();
         let is_whole =
             self.read_key_files(&self.chosen.catalogs, &mut keys)? & self.read_key_files(ancestor, &mut keys)?;
@@ -357,7 +354,7 @@ impl ArchiveSources {
     }
 
     /// Reads key files into `keys`. Returns `true` if one of the catalogs was intact, or if there are no catalogs.
-    fn read_key_files(&self, catalogs: &[Catalog], keys: &mut ArchivedKeys) -> Result<bool, ReadError> {
+    fn read_key_files(&self, catalogs: &[Catalog], keys: &mut ArchivedKeys) -> Result<bool> {
         for catalog in catalogs {
             let before = keys.unreadable.len();
             let mut cluster = Changes::new();
@@ -379,12 +376,12 @@ impl ArchiveSources {
     }
 
     /// Reads and decodes a file. Returns `None` if no location has it intact.
-    pub(super) fn read<T: for<'b> Decode<'b, ()>>(&self, file: &ListedFile<'_>) -> Result<Option<T>, ReadError> {
+    pub(super) fn read<T: for<'b> Decode<'b, ()>>(&self, file: &ListedFile<'_>) -> Result<Option<T>> {
         let bytes = self.read_first_intact(&file.path(), |bytes| sha256(bytes) == *file.digest)?;
         Ok(bytes.and_then(|bytes| self.decrypt_and_decode(&bytes)))
     }
 
-    fn copy_id(&self, place: &ArchiveLocation) -> Result<Option<CopyId>, ReadError> {
+    fn copy_id(&self, place: &ArchiveLocation) -> Result<Option<CopyId>> {
         Ok(self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes())))
     }
 
@@ -392,7 +389,7 @@ impl ArchiveSources {
         minicbor::decode(&self.keys.decrypt_file(file)?).ok()
     }
 
-    fn read_first_intact(&self, path: &str, is_good: impl Fn(&[u8]) -> bool) -> Result<Option<Bytes>, ReadError> {
+    fn read_first_intact(&self, path: &str, is_good: impl Fn(&[u8]) -> bool) -> Result<Option<Bytes>> {
         for place in &self.locations {
             match self.runtime.block_on(place.read(path))? {
                 Some(bytes) if is_good(&bytes) => return Ok(Some(bytes)),
@@ -418,7 +415,7 @@ struct SeriesByTrust {
 impl SeriesByTrust {
     /// A thief may have a former key. So a series that a former key signed is trusted only for a timeline that ended before the
     /// rotation, which only a restore to such a time reads. `catalogs` must be non-empty, with its most recent catalog first.
-    fn new(catalogs: Vec<(&ArchiveLocation, Catalog)>, key: archive::PublicKey) -> Result<Self, ReadError> {
+    fn new(catalogs: Vec<(&ArchiveLocation, Catalog)>, key: archive::PublicKey) -> Result<Self> {
         let own = || catalogs.iter().map(|(_, catalog)| &catalog.head).filter(|head| head.grant.cluster_key == key);
         let newest_head = own().next().cloned();
         let since = own().map(|head| head.incarnation).min();

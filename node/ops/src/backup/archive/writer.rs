@@ -18,9 +18,8 @@ use plantao_node_base::work::blocking;
 use plantao_node_clinic::privacy::erased_keys;
 use plantao_node_raft::consensus::log_store::proposal_in_payload;
 use plantao_node_rules::base::view::Row;
-use plantao_node_rules::codec;
 use plantao_node_rules::ops::purge;
-use plantao_node_rules::{NodeId, rows};
+use plantao_node_rules::{NodeId, codec, rows};
 use plantao_node_store::storage::fs::read_bounded;
 use plantao_node_store::storage::log::RaftLog;
 use plantao_node_store::storage::state::throttled_scan::ThrottledScan;
@@ -29,6 +28,8 @@ use plantao_node_store::storage::wal::LogEntry;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::time::Instant;
+
+type Result<T, E = WriteError> = std::result::Result<T, E>;
 
 /// The number of keys that fill one file.
 const FILE_KEYS_MAX: usize = FILE_CONTENT_BYTES / 256;
@@ -69,11 +70,11 @@ impl ArchiveWriter {
     }
 
     /// Archives the applied entries. `complete_ms` is a time up to which the caller knows that no other entry was committed.
-    pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<(), WriteError> {
+    pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<()> {
         // The key changes are read before the rows, so that the rows include them.
         let wanted = purge::purge_counters(&*self.input.state)?;
         let stale_ms = (wanted.key_changes != self.key_changes).then_some(wanted.keys_changed_at.millis());
-        let written = self.write_pending_files(now_ms, stale_ms, complete_ms).await;
+        let written = self.write_files(now_ms, stale_ms, complete_ms).await;
         if matches!(written, Err(WriteError::Rotated)) {
             return written;
         }
@@ -94,12 +95,7 @@ impl ArchiveWriter {
     }
 
     /// Writes the files of one run. A key set from `stale_ms` or earlier may hold a destroyed key, and is replaced.
-    async fn write_pending_files(
-        &mut self,
-        now_ms: i64,
-        stale_ms: Option<i64>,
-        complete_ms: Option<i64>,
-    ) -> Result<(), WriteError> {
+    async fn write_files(&mut self, now_ms: i64, stale_ms: Option<i64>, complete_ms: Option<i64>) -> Result<()> {
         // A backup or an erasure waits for this run.
         let is_awaited = complete_ms.or(stale_ms).is_some();
         self.has_replaced_keys = false;
@@ -129,13 +125,13 @@ impl ArchiveWriter {
     }
 
     /// Fails if the keys were rotated. Call it after reading rows: no post-rotation data may be encrypted to the former key.
-    fn check_keys_not_rotated(&self) -> Result<(), WriteError> {
+    fn check_keys_not_rotated(&self) -> Result<()> {
         let rotations = rows::cluster_signing_keys(&*self.input.state)?.len();
         if rotations == self.series.head().former_keys.len() { Ok(()) } else { Err(WriteError::Rotated) }
     }
 
     /// Publishes a head. The erasure list is read after the keys, so it names every key that the key files lack.
-    async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<(), WriteError> {
+    async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<()> {
         let state = &*self.input.state;
         if rows::privacy_head(state)?.list_length > self.series.head().erased.len() as u64 {
             self.series.set_erasure_list(erased_keys(state)?);
@@ -152,7 +148,7 @@ impl ArchiveWriter {
     }
 
     /// Continues the last period up to `meta`, as far as the log has the entries.
-    async fn write_entries(&mut self, meta: &StateMeta) -> Result<(), WriteError> {
+    async fn write_entries(&mut self, meta: &StateMeta) -> Result<()> {
         let (Some(end), Some(applied)) = (self.last_period(), meta.applied) else { return Ok(()) };
         // After a snapshot from the leader, the log may still hold entries that were never committed. If the log has the last
         // applied entry, all earlier entries are the committed ones.
@@ -177,13 +173,13 @@ impl ArchiveWriter {
     }
 
     /// Reads the entries for one file. Returns no entries if the log does not have `first`.
-    async fn read_entries(&self, first: u64, last: u64) -> Result<Vec<LogEntry>, WriteError> {
+    async fn read_entries(&self, first: u64, last: u64) -> Result<Vec<LogEntry>> {
         let entries =
             self.input.log.read(first..last + 1, Some(FILE_CONTENT_BYTES)).await.map_err(WriteError::input)?;
         Ok(if entries.first().is_some_and(|entry| entry.id.index == first) { entries } else { Vec::new() })
     }
 
-    async fn write_snapshot(&mut self) -> Result<(), WriteError> {
+    async fn write_snapshot(&mut self) -> Result<()> {
         let started_at = Instant::now();
         if let Some(backoff) = self.backoff.filter(|backoff| started_at < backoff.retry_at) {
             let failed = || WriteError::input("the last snapshot failed");
@@ -208,7 +204,7 @@ impl ArchiveWriter {
         written
     }
 
-    async fn write_snapshot_rows(&mut self, parts: &mut Vec<StagedFile>) -> Result<(), WriteError> {
+    async fn write_snapshot_rows(&mut self, parts: &mut Vec<StagedFile>) -> Result<()> {
         let state = Arc::clone(&self.input.state);
         let frozen = blocking(move || state.freeze()).await?.map_err(WriteError::input)?;
         self.check_keys_not_rotated()?;
@@ -242,7 +238,7 @@ impl ArchiveWriter {
     }
 
     /// Replaces the key files with the keys that the rows currently have, so that an erased key leaves the archive.
-    async fn replace_key_files(&mut self) -> Result<(), WriteError> {
+    async fn replace_key_files(&mut self) -> Result<()> {
         let state = Arc::clone(&self.input.state);
         let name = file_name_up_to(FileKind::Keys, &self.input.state.meta());
         // After a power cut the rows are behind the archive until the node has applied its log again.
@@ -260,7 +256,7 @@ impl ArchiveWriter {
     }
 
     /// Writes the keys to files. It writes one file even if there are no keys.
-    async fn write_key_files(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<StagedFile>, WriteError> {
+    async fn write_key_files(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<StagedFile>> {
         let mut files = Vec::new();
         for part in 0.. {
             let some = keys.split_off(keys.len().saturating_sub(FILE_KEYS_MAX));
@@ -274,7 +270,7 @@ impl ArchiveWriter {
     }
 
     /// Archives the revocation list, which no row holds. A restored cluster must not accept the certificate that did the damage.
-    async fn write_revocation_list(&mut self, meta: &StateMeta) -> Result<(), WriteError> {
+    async fn write_revocation_list(&mut self, meta: &StateMeta) -> Result<()> {
         let path = self.input.revoked_file.clone();
         // Most clusters have no list, and the certificate reload already reports an unreadable one.
         let Ok(Ok(list)) = blocking(move || read_bounded(&path, REVOCATION_BYTES_MAX as u64)).await else {
@@ -317,7 +313,7 @@ fn file_name_up_to(kind: FileKind, meta: &StateMeta) -> FileName {
 }
 
 /// Returns the entries without patients' keys, the rows of those keys, and the latest time of any entry.
-fn split_keys_from_entries(log: &[LogEntry]) -> Result<(Vec<ArchivedEntry>, Vec<Row>, i64), WriteError> {
+fn split_keys_from_entries(log: &[LogEntry]) -> Result<(Vec<ArchivedEntry>, Vec<Row>, i64)> {
     let mut entries = Vec::with_capacity(log.len());
     let mut keys = Vec::new();
     let mut time_ms = i64::MIN;

@@ -11,8 +11,7 @@
 
 use super::{BackupFileStream, DrillError};
 use crate::backup::archive::{ArchivePeers, ArchiveSender};
-use plantao_net::archive;
-use plantao_net::archive::{ArchiveLocation, ArchiveSource, Catalog, FileKind, chunk_path};
+use plantao_net::archive::{self, ArchiveLocation, ArchiveSource, Catalog, FileKind, chunk_path};
 use plantao_node_rules::ChunkId;
 use plantao_node_rules::ops::backup::DrillScenario;
 use plantao_text::Phrase;

@@ -5,12 +5,11 @@ use super::sandbox::RestoredSummary;
 use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_rules::base::digest;
 use plantao_node_rules::clinic::audit::{Action, Module};
-use plantao_node_rules::codec;
 use plantao_node_rules::ops::backup::DrillMeasurement;
 use plantao_node_rules::rows::AuditStart;
 use plantao_node_rules::security::computers;
 use plantao_node_rules::security::privacy::ErasureProgress;
-use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
+use plantao_node_rules::{ClusterTime, View, ViewFault, codec, rows};
 use plantao_text::{Phrase, text};
 use std::collections::BTreeMap;
 

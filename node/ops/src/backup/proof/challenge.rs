@@ -49,7 +49,7 @@ pub(super) async fn challenge_holders(
         asking.spawn(async move {
             let _permit = permits.acquire().await;
             for batch in ids.chunks(CHALLENGE_CHUNKS_MAX) {
-                let answers = client.challenge_possession(node, &nonce, batch).await;
+                let answers = client.challenge(node, &nonce, batch).await;
                 let answers = answers.unwrap_or_else(|_| vec![PossessionAnswer::ReadFailed; batch.len()]);
                 let both: Vec<_> = batch.iter().copied().zip(answers).collect();
                 if sender.send((node, both)).await.is_err() {
@@ -68,8 +68,8 @@ pub(super) async fn challenge_holders(
         }
         on_progress(count);
     }
-    let reference_proofs = reference_proofs(client, nonce, &answers).await;
-    judge_answers(&answers, &reference_proofs)
+    let proofs = true_proofs(client, nonce, &answers).await;
+    judge_answers(&answers, &proofs)
 }
 
 /// The correct proof for a chunk, if it could be established.
@@ -83,33 +83,29 @@ enum ExpectedProof {
 }
 
 /// Determines the correct proof of each chunk.
-async fn reference_proofs(
-    client: &Arc<dyn ChunkHolderClient>,
-    nonce: [u8; 32],
-    answers: &AnswersByChunk,
-) -> ProofsByChunk {
-    let mut reference_proofs = BTreeMap::new();
+async fn true_proofs(client: &Arc<dyn ChunkHolderClient>, nonce: [u8; 32], answers: &AnswersByChunk) -> ProofsByChunk {
+    let mut proofs = BTreeMap::new();
     let permits = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
     let mut fetching = JoinSet::new();
     for (id, of) in answers {
         if let Some(agreed_proof) = agreed_possession_proof(of) {
-            reference_proofs.insert(*id, ExpectedProof::Proof(agreed_proof));
+            proofs.insert(*id, ExpectedProof::Proof(agreed_proof));
             continue;
         }
-        let claims = of.iter().filter(|(_, possession)| matches!(possession, PossessionAnswer::Proof(_)));
-        let claims: Vec<NodeId> = claims.map(|(node, _)| *node).collect();
+        let nodes = of.iter().filter(|(_, possession)| matches!(possession, PossessionAnswer::Proof(_)));
+        let nodes: Vec<NodeId> = nodes.map(|(node, _)| *node).collect();
         let id = *id;
         let client = Arc::clone(client);
         let permits = Arc::clone(&permits);
         fetching.spawn(async move {
             let _permit = permits.acquire().await;
-            (id, fetch_proof(&*client, &nonce, id, &claims).await)
+            (id, fetch_proof(&*client, &nonce, id, &nodes).await)
         });
     }
     while let Some(proof_from_bytes) = fetching.join_next().await {
-        reference_proofs.extend(proof_from_bytes.ok());
+        proofs.extend(proof_from_bytes.ok());
     }
-    reference_proofs
+    proofs
 }
 
 /// Returns the proof on which at least two nodes agree, if no node contradicts it.
@@ -123,14 +119,9 @@ fn agreed_possession_proof(answers: &BTreeMap<NodeId, PossessionAnswer>) -> Opti
 }
 
 /// Fetches the chunk from any node that claims it, and computes the proof from its bytes.
-async fn fetch_proof(
-    client: &dyn ChunkHolderClient,
-    nonce: &[u8; 32],
-    id: ChunkId,
-    claims: &[NodeId],
-) -> ExpectedProof {
+async fn fetch_proof(client: &dyn ChunkHolderClient, nonce: &[u8; 32], id: ChunkId, nodes: &[NodeId]) -> ExpectedProof {
     let mut reference = ExpectedProof::NoBytes;
-    for node in claims {
+    for node in nodes {
         match client.fetch_chunk(*node, id).await {
             Ok(bytes) => return ExpectedProof::Proof(possession_proof(nonce, &id, &bytes)),
             Err(

@@ -213,8 +213,7 @@ fn image_copies(
             check_age: reports.held.as_ref().map(oldest).unwrap_or_default(),
         })
     });
-    let copies = copies.collect();
-    judge_object_copies(Some(image.id), image.bytes, copies, |copy| copy.held == copy.chunks)
+    judge_object_copies(Some(image.id), image.bytes, copies.collect())
 }
 
 fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectCopies {
@@ -237,16 +236,11 @@ fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectCopies {
             check_age: last_report.map(|last_report| last_report.check_age).unwrap_or_default(),
         }
     });
-    judge_object_copies(None, 0, copies.collect(), |_| true)
+    judge_object_copies(None, 0, copies.collect())
 }
 
-fn judge_object_copies(
-    image: Option<ImageId>,
-    bytes: u64,
-    copies: Vec<ObjectCopy>,
-    is_whole: impl Fn(&ObjectCopy) -> bool,
-) -> ObjectCopies {
-    let whole = |copy: &&ObjectCopy| copy.answer == HolderResponseKind::Answered && is_whole(copy);
+fn judge_object_copies(image: Option<ImageId>, bytes: u64, copies: Vec<ObjectCopy>) -> ObjectCopies {
+    let whole = |copy: &&ObjectCopy| copy.answer == HolderResponseKind::Answered && copy.held == copy.chunks;
     let places: Vec<&CopyLocation> = copies.iter().filter(whole).map(|copy| &copy.location).collect();
     let errors = u32::try_from(copies.len() - places.len()).unwrap_or(u32::MAX);
     let safety = CopyCounts::declared(places.iter().copied());

@@ -17,12 +17,7 @@ pub trait ChunkHolderClient: Send + Sync {
     /// Returns a page of one partition's chunks, in id order after `after`. The page is empty at the end.
     async fn list_chunks(&self, node: NodeId, partition: u8, after: Option<ChunkId>) -> Reply<Vec<ListedChunk>>;
     /// Returns the node's proofs that it has these chunks. Takes at most [`CHALLENGE_CHUNKS_MAX`] ids.
-    async fn challenge_possession(
-        &self,
-        node: NodeId,
-        nonce: &[u8; 32],
-        ids: &[ChunkId],
-    ) -> Reply<Vec<PossessionAnswer>>;
+    async fn challenge(&self, node: NodeId, nonce: &[u8; 32], ids: &[ChunkId]) -> Reply<Vec<PossessionAnswer>>;
     /// Returns a chunk's bytes, verified against its id.
     async fn fetch_chunk(&self, node: NodeId, id: ChunkId) -> Reply<Bytes>;
     /// Returns the stored size that the node reports for each chunk.
@@ -63,12 +58,7 @@ impl ChunkHolderClient for ClusterChunkHolders {
         self.local.list_chunks(Some(partition), after, LIST_MAX, self.clock.now()).ok_or_else(|| self.no_store_error())
     }
 
-    async fn challenge_possession(
-        &self,
-        node: NodeId,
-        nonce: &[u8; 32],
-        ids: &[ChunkId],
-    ) -> Reply<Vec<PossessionAnswer>> {
+    async fn challenge(&self, node: NodeId, nonce: &[u8; 32], ids: &[ChunkId]) -> Reply<Vec<PossessionAnswer>> {
         if node != self.local.node() {
             return self.peers.challenge(node, nonce, ids).await;
         }

@@ -187,11 +187,18 @@ impl ImageProver {
         on_progress: impl Fn(ProofProgress) + Clone + Send + Sync + 'static,
     ) -> Result<ProofReport, ProveError> {
         // The expectation is read before the nodes are asked, so every expected chunk was due before they answer.
-        let (facts, expected, applied_index) =
-            self.read_expected_copies(options, seed, members.clone(), on_progress.clone()).await?;
+        let (state, nodes) = (Arc::clone(&self.state), members.clone());
+        let progress = on_progress.clone();
+        let read = move || {
+            let applied_index = state.meta().applied.map_or(0, |entry| entry.index);
+            let facts = KnownNodes::read(&*state, &nodes)?;
+            let mut report_progress = |done| progress(ProofProgress { step: ProofPhase::Expected, done, total: 0 });
+            let expected = ExpectedCopies::read(&*state, seed, options.challenge_chunks, &mut report_progress)?;
+            Ok::<_, ViewFault>((facts, expected, applied_index))
+        };
+        let (facts, expected, applied_index) = blocking(read).await.map_err(|_| ProveError::Interrupted)??;
         let mut inventories = self.collect_inventories(&facts, &expected, &on_progress).await?;
-        self.challenge_and_record(chunks_to_challenge(&expected, &inventories), &mut inventories, seed, &on_progress)
-            .await;
+        self.challenge_and_record(&expected, &mut inventories, seed, &on_progress).await;
 
         let mut findings = FindingCollector::default();
         let incomplete = self.incomplete_images(&mut inventories, &mut findings).await?;
@@ -207,24 +214,6 @@ impl ImageProver {
         let FindingCollector { first: mut findings, total: findings_total } = findings;
         findings.sort();
         Ok(ProofReport { applied_index, linearizable, holders, objects, findings, findings_total })
-    }
-
-    async fn read_expected_copies(
-        &self,
-        options: ProofOptions,
-        seed: [u8; 32],
-        members: BTreeSet<NodeId>,
-        on_progress: impl Fn(ProofProgress) + Send + 'static,
-    ) -> Result<(KnownNodes, ExpectedCopies, u64), ProveError> {
-        let state = Arc::clone(&self.state);
-        let read = move || {
-            let applied_index = state.meta().applied.map_or(0, |entry| entry.index);
-            let facts = KnownNodes::read(&*state, &members)?;
-            let mut report_progress = |done| on_progress(ProofProgress { step: ProofPhase::Expected, done, total: 0 });
-            let expected = ExpectedCopies::read(&*state, seed, options.challenge_chunks, &mut report_progress)?;
-            Ok((facts, expected, applied_index))
-        };
-        blocking(read).await.map_err(|_| ProveError::Interrupted)?
     }
 
     /// Collects the report of each node that should hold chunks, and finds the expected chunks that it does not list.
@@ -301,15 +290,16 @@ impl ImageProver {
 
     async fn challenge_and_record(
         &self,
-        chunks_by_node: BTreeMap<NodeId, Vec<ChunkId>>,
+        expected: &ExpectedCopies,
         inventories: &mut Inventories,
         nonce: [u8; 32],
         on_progress: &(impl Fn(ProofProgress) + Send + Sync),
     ) {
+        let chunks_by_node = chunks_to_challenge(expected, inventories);
         let total = chunks_by_node.values().map(|ids| ids.len() as u64).sum();
         let report_progress = |done| on_progress(ProofProgress { step: ProofPhase::Challenge, done, total });
-        for (node, challenged) in challenge_holders(&self.holder_client, nonce, chunks_by_node, &report_progress).await
-        {
+        let results = challenge_holders(&self.holder_client, nonce, chunks_by_node, &report_progress).await;
+        for (node, challenged) in results {
             let Some(inventories) = inventories.get_mut(&node) else { continue };
             inventories.missing.extend(challenged.missing.iter().copied());
             if !challenged.refuted.is_empty() {
@@ -387,16 +377,12 @@ fn holder_reports(
         let partitions = || held.into_iter().flat_map(|held| &held.partitions);
         let check_age = partitions().map(|part| part.oldest_check_age).max().unwrap_or_default();
         let share = expected.nodes.get(node);
-        match answer {
-            HolderResponseKind::Silent => findings.add(FindingKind::Silent, *node, None, None),
-            // A node that should hold nothing needs no directory.
-            HolderResponseKind::NoStore if share.is_some() || known.store.is_some() => {
-                findings.add(FindingKind::NoStore, *node, None, None);
-            }
-            HolderResponseKind::Answered | HolderResponseKind::Refuted | HolderResponseKind::NoStore => {}
-        }
-        if inventory.challenged.unanswered > 0 && answer != HolderResponseKind::Silent {
+        if answer == HolderResponseKind::Silent || inventory.challenged.unanswered > 0 {
             findings.add(FindingKind::Silent, *node, None, None);
+        }
+        // A node that should hold nothing needs no directory.
+        if answer == HolderResponseKind::NoStore && (share.is_some() || known.store.is_some()) {
+            findings.add(FindingKind::NoStore, *node, None, None);
         }
         if check_age > options.check_age_max {
             findings.add(FindingKind::Overdue, *node, None, None);

@@ -160,7 +160,7 @@ impl ChunkHolderClient for FakeChunkHolders {
         Ok(page.take(1).map(|id| ListedChunk { id, stored_bytes: 200, check_age: fake.age }).collect())
     }
 
-    async fn challenge_possession(
+    async fn challenge(
         &self,
         node: NodeId,
         nonce: &[u8; 32],

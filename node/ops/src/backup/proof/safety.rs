@@ -55,12 +55,9 @@ impl CopyCounts {
         })
     }
 
-    fn count<'a>(
-        locations: impl IntoIterator<Item = &'a CopyLocation>,
-        disk_of: fn(&CopyLocation) -> DiskIdentity,
-    ) -> Self {
+    fn count<'a>(all: impl IntoIterator<Item = &'a CopyLocation>, disk_of: fn(&CopyLocation) -> DiskIdentity) -> Self {
         let mut disks: BTreeMap<DiskIdentity, &CopyLocation> = BTreeMap::new();
-        for place in locations {
+        for place in all {
             let first = disks.entry(disk_of(place)).or_insert(place);
             // If a unit and an off-site node report the same disk, the disk does not count as off-site.
             if first.off_site && !place.off_site {

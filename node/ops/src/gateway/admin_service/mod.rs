@@ -20,7 +20,7 @@ impl rpc::admin::DoorService for Gateway {
         let this = self.clone();
         let open_request = convert::parse_open_request(request.into_inner())?;
         // Opening runs in its own task, because cancelling it halfway would leave the gateway without a certificate.
-        let opening = work::spawn(async move { Box::pin(this.open_gateway(operator, open_request)).await });
+        let opening = work::spawn(async move { Box::pin(this.open(operator, open_request)).await });
         let opened =
             opening.await.map_err(|_| localized_status(Code::Internal, Phrase("service-command-interrupted")))?;
         let not_revoked = opened.map_err(to_status)?.unwrap_or_default();
@@ -30,7 +30,7 @@ impl rpc::admin::DoorService for Gateway {
 
     async fn close_door(&self, request: call::CloseDoor) -> Reply<v1::CloseDoorResponse> {
         let operator = operator_of(self.requests(), &request)?;
-        self.close_gateway(operator).await?;
+        self.close(operator).await?;
         Ok(v1::CloseDoorResponse { door: Some(convert::gateway_to_wire(self)?) })
     }
 }

@@ -2,7 +2,8 @@
 
 use super::causes;
 use super::state::ClaimState::{self, Fails, Unknown};
-use crate::gateway::{FailoverProblem, FailoverReadiness};
+use crate::gateway::FailoverProblem::{Device, Evidence, Gateway, OwnWebApp, SecondUnit};
+use crate::gateway::FailoverReadiness;
 use crate::signals::finding::Finding;
 use crate::signals::self_checks::{SelfCheck, SelfCheckFlags};
 use crate::upgrade::level::LEVEL_NOT_SERVED;
@@ -135,13 +136,9 @@ pub(super) fn judge_failover(unit: &FailoverReadiness) -> ClaimState {
     match unit.problem {
         None if let Some(age) = unit.evidence_age => ClaimState::from_evidence(Claim::GoesOn, age),
         None => ClaimState::without_evidence(),
-        Some(lack @ (FailoverProblem::Gateway | FailoverProblem::SecondUnit)) => {
-            Fails(causes::NO_DOOR.with([&lack.case_name()]))
-        }
-        Some(lack @ (FailoverProblem::OwnWebApp | FailoverProblem::Evidence)) => {
-            Unknown(causes::DOOR_LACKS.with([&lack.case_name()]))
-        }
-        Some(FailoverProblem::Device) => {
+        Some(lack @ (Gateway | SecondUnit)) => Fails(causes::NO_DOOR.with([&lack.case_name()])),
+        Some(lack @ (OwnWebApp | Evidence)) => Unknown(causes::DOOR_LACKS.with([&lack.case_name()])),
+        Some(Device) => {
             let needed = || unit.devices.iter().filter(|(device, _)| !device.is_excused);
             let ready = needed().filter(|(_, is_ready)| *is_ready).count();
             Fails(causes::BROWSERS_UNREADY.with([&ready, &needed().count()]))

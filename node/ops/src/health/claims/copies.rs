@@ -2,8 +2,7 @@
 
 use super::state::ClaimState::{Fails, Unknown};
 use super::state::{ClaimState, JudgedClaim, duration_from_ms};
-use crate::backup::copies;
-use crate::backup::copies::BackupCopy;
+use crate::backup::copies::{self, BackupCopy};
 use crate::computers::status;
 use crate::signals::import_sources;
 use plantao_messages::claims::Claim;

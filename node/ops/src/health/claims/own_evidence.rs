@@ -65,10 +65,9 @@ impl Claims {
             let checks = checks.with(self.storage_checks(&mut progress, folders)).with(self.web_apps());
             let checks = match self.shared.parts.mail_check.status(self.consensus().cluster_time().millis()) {
                 MailStatus::Accepted { at_ms } => checks.with_mail_accepted(at_ms),
-                other => checks.with([
-                    (SelfCheck::MailRetried, other == MailStatus::Retried),
-                    (SelfCheck::MailFails, other == MailStatus::Fails),
-                ]),
+                MailStatus::Retried => checks.with([(SelfCheck::MailRetried, true)]),
+                MailStatus::Fails => checks.with([(SelfCheck::MailFails, true)]),
+                MailStatus::Untried => checks,
             };
             checks.announce(self.consensus());
             sleep(ANNOUNCE_EVERY).await;

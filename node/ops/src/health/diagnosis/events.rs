@@ -50,12 +50,8 @@ pub struct EventRing {
 impl EventRing {
     /// Creates an empty ring for a node that started at `started_ms` on its clock.
     pub fn new(started_ms: i64) -> Self {
-        let shared = EventRingShared {
-            events: Mutex::default(),
-            last: watch::Sender::new(0),
-            started_ms,
-            seen: Mutex::default(),
-        };
+        let last = watch::Sender::new(0);
+        let shared = EventRingShared { events: Mutex::default(), last, started_ms, seen: Mutex::default() };
         Self { shared: Arc::new(shared) }
     }
 

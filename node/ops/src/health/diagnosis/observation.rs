@@ -125,9 +125,8 @@ pub(super) fn derive_events(before: &ClusterObservation, now: &ClusterObservatio
     }
     let stays = |id: &&u64| now.members.contains_key(*id);
     events.extend(now.silent.difference(&before.silent).map(|id| about(EventKind::NodeSilent, now.named(*id))));
-    events.extend(
-        before.silent.difference(&now.silent).filter(stays).map(|id| about(EventKind::NodeBack, now.named(*id))),
-    );
+    let returned = before.silent.difference(&now.silent).filter(stays);
+    events.extend(returned.map(|id| about(EventKind::NodeBack, now.named(*id))));
     let link = |kind, (from, to): &(u64, u64)| Event { other: now.named(*to), ..about(kind, now.named(*from)) };
     events.extend(now.cut.difference(&before.cut).map(|ends| link(EventKind::LinkCut, ends)));
     events.extend(before.cut.difference(&now.cut).map(|ends| link(EventKind::LinkRestored, ends)));

@@ -2,8 +2,7 @@
 //! functions are pure.
 
 use super::facts::{ClusterFacts, MemberFacts};
-use crate::health::claims::causes;
-use crate::health::claims::causes::{CROWDED_SITE, DISK_LOW, FEW_VOTERS, ONE_HUB, PAUSED};
+use crate::health::claims::causes::{self, CROWDED_SITE, DISK_LOW, FEW_VOTERS, ONE_HUB, PAUSED};
 use crate::signals::finding::{Finding, Severity, Urgency, kinds};
 use crate::signals::links;
 use plantao_messages::notices::ProblemNotice;

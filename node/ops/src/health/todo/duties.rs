@@ -24,6 +24,7 @@ use plantao_node_rules::ops::upgrade::{LEVEL_6, level_reached_at};
 use plantao_node_rules::security::privacy::CancellationCause::{AccessChanged, Restore};
 use plantao_node_rules::security::privacy::{ErasureProgress as ErasureStage, FORMER_SERVER_SUFFIX, KeyHolder};
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
+use plantao_proto::admin::v1::Warning;
 use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::Phrase;
 use std::collections::BTreeSet;
@@ -85,13 +86,11 @@ kinds! {
 }
 
 /// Returns the finding about the proof of 3-2-1, given that all nodes answer. A proof that a node missed predates its return.
-pub(super) fn copy_proof_finding<'a>(
-    facts: &ProtectionFacts,
-    mut found_kinds: impl Iterator<Item = &'a str>,
-) -> Option<Finding> {
+pub(super) fn copy_proof_finding(facts: &ProtectionFacts, found: &[Warning]) -> Option<Finding> {
     let fails =
         facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered));
-    let is_by_design = found_kinds.any(|kind| [FEW_VOTERS.name, MEDIA_SHARED.name, ONE_MEDIUM.name].contains(&kind));
+    let is_by_design =
+        found.iter().any(|one| [FEW_VOTERS.name, MEDIA_SHARED.name, ONE_MEDIUM.name].contains(&&*one.case));
     let severity = if is_by_design { Severity::Task(Urgency::Risk) } else { UNPROVED_COPIES.severity };
     fails.then(|| Finding { severity, ..UNPROVED_COPIES.finding() })
 }
@@ -277,11 +276,11 @@ fn add_former_recovery_key_tasks(findings: &mut Vec<Finding>, copies: &[BackupCo
 /// Returns the tasks for the nodes and backup copies that may still hold erased keys. Only the latest erasure is examined, because a
 /// location without its keys has no keys of earlier erasures either.
 fn erasure_tasks(view: &dyn View, now: ClusterTime, copies: &[BackupCopy]) -> Result<Vec<Finding>, ViewFault> {
-    let erased =
-        Vec::from_iter(rows::erasures(view, None, ERASURES_READ_MAX)?.into_iter().filter_map(|row| match row.stage {
-            ErasureStage::Erased { at, .. } => Some((at, row)),
-            _ => None,
-        }));
+    let erasures = rows::erasures(view, None, ERASURES_READ_MAX)?;
+    let erased = Vec::from_iter(erasures.into_iter().filter_map(|row| match row.stage {
+        ErasureStage::Erased { at, .. } => Some((at, row)),
+        _ => None,
+    }));
     let Some((at, latest)) = erased.iter().max_by_key(|(at, _)| *at).cloned() else { return Ok(Vec::new()) };
     let removable = erased.iter().map(|(at, _)| *at).filter(|at| now.millis() - at.millis() >= MONTH_MS).max();
     // Nobody can do anything while the old files of a copy wait for their time.

@@ -40,10 +40,11 @@ impl TodoList {
         let open = || report.items.iter().filter(|item| item.is_open());
         for item in open() {
             let urgency = item.wire.urgency().as_str_name().trim_start_matches("URGENCY_").to_lowercase();
-            let kind = &item.wire.kind;
+            let kind = item.wire.kind.as_str();
             let class = if item.wire.is_fault { "fault" } else { "task" };
             for node in item.about.iter().cloned().chain(item.about.is_empty().then(String::new)) {
-                gauge!(names::FINDINGS, "kind" => kind.clone(), "class" => class, "urgency" => urgency.clone(), "node" => node).increment(1);
+                let labels = [("kind", kind), ("class", class), ("urgency", &urgency), ("node", &node)];
+                gauge!(names::FINDINGS, &labels.map(|(name, value)| (name, value.to_owned()))).increment(1);
             }
         }
         gauge!(names::WORK_STOPPED).set(u8::from(report.has_work_stopped()));

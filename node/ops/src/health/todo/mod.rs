@@ -100,10 +100,9 @@ impl TodoList {
         };
         let mut facts = self.protection.facts(period, proof.as_deref())?;
         let mut findings = self.collector.merge_findings(&members)?;
-        let unproved = duties::copy_proof_finding(&facts, findings.iter().map(|one| &*one.case));
+        let unproved = duties::copy_proof_finding(&facts, &findings).filter(|_| is_complete && has_proof_ended);
         let duties = self.row_based_tasks(lang, &facts)?;
-        findings
-            .extend(unproved.iter().filter(|_| is_complete && has_proof_ended).chain(&duties).map(Finding::to_wire));
+        findings.extend(unproved.iter().chain(&duties).map(Finding::to_wire));
         let items = convert::todo_entries(lang, &findings, &self.requests)?;
         facts.certificates.ending = items.iter().filter(|item| item.is_about_a_certificate()).count();
         Ok(TodoReport { items, claims: self.merged_claims(&members)?, facts, members, proof })

@@ -54,38 +54,35 @@ pub async fn fetch_root_key(
     channels: PeerChannels,
     options: RootSlotOptions,
 ) {
-    RootKeyFetcher { requests, local_identity, channels }.fetch_and_unseal(options).await;
-}
-
-impl RootKeyFetcher {
-    async fn fetch_and_unseal(self, options: RootSlotOptions) {
-        let consensus = self.requests.consensus();
-        let mut has_logged = false;
-        loop {
-            sleep(PAUSE).await;
-            let members = consensus.status().members;
-            // A new node hears the leader before it has received the list of members.
-            let is_member = members.iter().any(|member| member.id == self.local_identity.node);
-            let is_alone = members.iter().all(|member| member.id == self.local_identity.node || !member.member.keyed);
-            if is_alone && is_member && !has_logged && consensus.leader().is_some() {
-                warn!("no other unit can hand over the root key: stop this node and run `plantaod unseal`");
-                has_logged = true;
+    let fetcher = RootKeyFetcher { requests: requests.clone(), local_identity, channels };
+    let consensus = requests.consensus();
+    let mut has_logged = false;
+    loop {
+        sleep(PAUSE).await;
+        let members = consensus.status().members;
+        // A new node hears the leader before it has received the list of members.
+        let is_member = members.iter().any(|member| member.id == local_identity.node);
+        let is_alone = members.iter().all(|member| member.id == local_identity.node || !member.member.keyed);
+        if is_alone && is_member && !has_logged && consensus.leader().is_some() {
+            warn!("no other unit can hand over the root key: stop this node and run `plantaod unseal`");
+            has_logged = true;
+        }
+        match fetcher.fetch_from_units(&[]).await {
+            Ok(None) => {}
+            Ok(Some(root)) => {
+                return match options.store_root_key(requests.keyring(), root) {
+                    Ok(()) => info!("this node is unsealed; its root slot is written"),
+                    Err(error) => error!(%error, "the root key cannot be stored; use the recovery key"),
+                };
             }
-            match self.fetch_from_units(&[]).await {
-                Ok(None) => {}
-                Ok(Some(root)) => {
-                    return match options.store_root_key(self.requests.keyring(), root) {
-                        Ok(()) => info!("this node is unsealed; its root slot is written"),
-                        Err(error) => error!(%error, "the root key cannot be stored; use the recovery key"),
-                    };
-                }
-                Err(refusal) => {
-                    return error!(reason = refusal.message(), "this node gets no root key and stays sealed");
-                }
+            Err(refusal) => {
+                return error!(reason = refusal.message(), "this node gets no root key and stays sealed");
             }
         }
     }
+}
 
+impl RootKeyFetcher {
     /// Returns the fetcher for the task that follows key rotations, which retries even after a refusal.
     pub fn into_rotation_fetcher(self) -> FetchRootKey {
         Arc::new(move |id| {

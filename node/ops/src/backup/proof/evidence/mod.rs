@@ -147,14 +147,12 @@ impl StateEvidenceClient {
         let deadline = Instant::now() + COMPARE_TIME_MAX;
         let (mut digests, mut states) = (DigestsByIndex::default(), StateComparison::default());
         loop {
-            let answers =
-                join_all(nodes.iter().map(|node| async move { (*node, self.request_evidence(*node).await) })).await;
+            let ask = |node| async move { Some((node, self.request_evidence(node).await?)) };
+            let answers = join_all(nodes.iter().copied().map(ask)).await;
             states.last.clear();
-            for (node, evidence) in answers {
-                if let Some(evidence) = evidence {
-                    digests.record(node, &evidence);
-                    states.last.insert(node, evidence);
-                }
+            for (node, evidence) in answers.into_iter().flatten() {
+                digests.record(node, &evidence);
+                states.last.insert(node, evidence);
             }
             let open = states.last.keys().any(|node| digests.nodes_agree(local_identity, *node).is_none());
             if !open || Instant::now() >= deadline {
