@@ -6,10 +6,10 @@
 use crate::failure::{Failure, Result};
 use crate::session::{Session, context, ids};
 use plantao_client::Id;
-use plantao_messages::{Lang, say};
 use plantao_net::archive::{COPY_ID_FILE, Error, enclosing_copy_folder, is_bucket_url};
 use plantao_net::system::volume::{BlockDevice, Volume, VolumeKind, configured_mount_points};
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
+use plantao_text::text;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -53,14 +53,14 @@ pub(super) fn check_copy_not_nested(target: &ArchiveCopy) -> Result<()> {
 }
 
 /// Refuses a location where a disk is expected but not mounted.
-pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy], lang: Lang) -> Result<()> {
+pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy]) -> Result<()> {
     if target.kind() == CopyKind::Bucket {
         return Ok(());
     }
     let why = if known.iter().any(|copy| is_disk_missing(copy, target, known)) {
-        say!(lang, "cli-held-backup-disk", place = target.place)
+        text!("cli-held-backup-disk", place = target.place).to_string()
     } else if path_suggests_disk(target, known, &configured_mount_points()) {
-        say!(lang, "cli-place-for-backup-disk", place = target.place)
+        text!("cli-place-for-backup-disk", place = target.place).to_string()
     } else {
         return Ok(());
     };
@@ -199,19 +199,16 @@ mod tests {
             copy(6, CopyKind::Folder, "emptied", ""),
         ];
         for place in ["media/cofre", "media/cofre/plantao", "media/cofre/a/b", "media/cofer", "old-disk", "mnt/stray"] {
-            assert!(check_mounted(&unrecorded_copy_at(&at(place)), &copies, Lang::En).is_err(), "{place}");
+            assert!(check_mounted(&unrecorded_copy_at(&at(place)), &copies).is_err(), "{place}");
         }
         for place in ["old-folder", "old-folder/below", "old-disk2", "emptied", "new"] {
-            assert!(check_mounted(&unrecorded_copy_at(&at(place)), &copies, Lang::En).is_ok(), "{place}");
+            assert!(check_mounted(&unrecorded_copy_at(&at(place)), &copies).is_ok(), "{place}");
         }
         assert!(
-            check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media/cofre"), &copies, Lang::En).is_ok(),
+            check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media/cofre"), &copies).is_ok(),
             "a second disk"
         );
-        assert!(
-            check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media"), &copies, Lang::En).is_err(),
-            "the disk below"
-        );
+        assert!(check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media"), &copies).is_err(), "the disk below");
         assert!(path_suggests_disk(&unrecorded_copy_at(&at("fstab/plantao")), &[], &[at("fstab").into()]));
     }
 }

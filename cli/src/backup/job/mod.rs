@@ -86,7 +86,7 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit> {
     target::check_copy_not_nested(&target)?;
     if !args.folder {
         let known = [cluster_archive.copies.as_slice(), &remembered.disks].concat();
-        target::check_mounted(&target, &known, session.out.lang)?;
+        target::check_mounted(&target, &known)?;
     }
     let country = choose_country(&args.country, &target, &cluster_archive, session).await?;
     if target.kind() != CopyKind::Bucket {

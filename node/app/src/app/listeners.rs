@@ -37,7 +37,7 @@ pub(super) struct Listeners {
 
 impl Listeners {
     /// Takes bound ports that have no handler yet. Their servers drain when `stopping` is cancelled, and a server that ends
-    /// earlier is recorded in `task_report`.
+    /// earlier is recorded in `report`.
     pub(super) fn new([public, admin, peer]: [Listener; 3], report: TaskFailures, stopping: CancellationToken) -> Self {
         let servers = Supervisor::new(report.clone(), stopping.clone());
         Self { public, admin, peer, budgets: MemoryBudgets::new(), servers, task_report: report, stopping }

@@ -21,7 +21,7 @@ pub(super) struct BookingMove {
     pub(super) patient: PatientId,
     /// The slot that the booking takes; `None` if it is to hold no slot.
     pub(super) takes: Option<BookingState>,
-    /// The bookings that currently occupy that slot ([`holders`](plantao_node_rules::agenda::holders)).
+    /// The bookings that currently occupy that slot, as `booking_restore_conflicts` of the rules lists them.
     pub(super) holders: Vec<AppointmentId>,
 }
 

@@ -202,7 +202,7 @@ impl LocalCluster {
         Ok(())
     }
 
-    /// Returns a context for an identity from [`Self::issue`], or for a built-in one: `sistema`, `operador` or `auditor`.
+    /// Returns a context for an identity from [`Self::issue_certificate`], or for a built-in one: `sistema`, `operador` or `auditor`.
     /// `endpoints` lists only nodes with the root key, because others accept no content; `admin_endpoints` lists all.
     pub fn context(&self, identity: &str) -> Context {
         let identities = self.directory.join("identities");

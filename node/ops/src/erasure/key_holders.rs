@@ -27,7 +27,6 @@ pub(crate) struct KeyLocation {
     pub(crate) name: String,
     /// Distinguishes places that have the same name.
     pub(crate) label: String,
-
     pub(crate) is_in_use: bool,
     pub(crate) state: KeyLocationState,
     pub(crate) chunks_left: u64,

@@ -10,7 +10,6 @@ use anyhow::Context as _;
 use plantao_net::transport::GatewayCertificate;
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
-
 use plantao_node_rules::base::digest;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::gateway::RenewGateway;

@@ -80,7 +80,7 @@ async fn audit_forced_election(requests: &Requests, actor: Actor, change: &Leade
             warn!(term = change.term, %rejection, "a failover has no reason in the trail")
         }
         Ok(_) => {}
-        Err(error) => warn!(term = change.term,%error, "a failover has no reason in the trail"),
+        Err(error) => warn!(term = change.term, %error, "a failover has no reason in the trail"),
     }
 }
 

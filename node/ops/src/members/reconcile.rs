@@ -284,7 +284,6 @@ impl MembershipReconciler {
                     .await?;
                 info!(old, new, keep_old, "a node takes the place of another");
             }
-
             MembershipStep::Release(release) => {
                 let current = ReleaseMember::at_file_count_start(self.requests.view(), release.node);
                 // If the file count is outdated, wait for the next one.

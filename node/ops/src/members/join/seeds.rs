@@ -7,7 +7,6 @@ use plantao_node_raft::consensus::{Consensus, MemberStatus};
 use plantao_node_store::storage::fs::{DataDir, FsError, read_bounded, write_durably};
 use plantao_proto::peer::v1::join_response::Seed;
 use std::collections::BTreeMap;
-
 use std::path::PathBuf;
 use std::time::Duration;
 use tokio::time::sleep;
