@@ -409,6 +409,17 @@ impl Failure {
         }
     }
 
+    /// Converts the error of a membership change. For a relay that others need, scripts expect the code of a bad value.
+    pub(crate) fn from_membership_error(error: Error) -> Self {
+        match error {
+            Error::Unavailable(answer) if answer.code == Some(code::NODE_NEEDED) => {
+                let remedy = answer.help_text.as_ref().map(|help| format!("; {help}")).unwrap_or_default();
+                Self::bad_value("NODE", format!("{}{remedy}", answer.text))
+            }
+            error => Self::from_admin_error(error),
+        }
+    }
+
     /// Converts the error of an admin operation. A refusal keeps its code, and so its exit code.
     pub(crate) fn from_admin_error(error: Error) -> Self {
         let numbered = |answer: &ErrorStatus| matches!(answer.code, Some(1001..=1999 | 2104 | 2600..=2699));

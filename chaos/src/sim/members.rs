@@ -169,7 +169,7 @@ impl MembersScenario {
             }
             _ => {
                 let request =
-                    admin::PlanReplacementRequest { node_id: node, reason: "caos".to_owned(), lifetime_ms: 0 };
+                    admin::PlanReplacementRequest { node_id: node, reason: "caos".to_owned(), ..Default::default() };
                 let response =
                     self.request_from_leader(move |leader| Box::pin(leader.plan_replacement(request.clone())))?;
                 self.join_spare_server(response.token, Some(self.cluster.site(node)))?;

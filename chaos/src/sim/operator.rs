@@ -193,7 +193,12 @@ impl SimCluster {
         let token = 'asked: loop {
             // Only the leader accepts a request to plan a replacement.
             for admin in operator.admin_nodes() {
-                let request = admin::PlanReplacementRequest { node_id, reason: reason.clone(), lifetime_ms: 0 };
+                let request = admin::PlanReplacementRequest {
+                    node_id,
+                    reason: reason.clone(),
+                    lifetime_ms: 0,
+                    allow_needed_relay: true,
+                };
                 if let Ok(answer) = admin.plan_replacement(request).await {
                     break 'asked answer.token;
                 }

@@ -85,6 +85,16 @@ impl Topology {
         Self { voters, ..self }
     }
 
+    /// Returns the topology after these nodes have stopped.
+    #[must_use]
+    pub fn without_nodes(mut self, stopped: &BTreeSet<u64>) -> Self {
+        self.linked.retain(|node, _| !stopped.contains(node));
+        for others in self.linked.values_mut() {
+            others.retain(|other| !stopped.contains(other));
+        }
+        self
+    }
+
     /// Makes the nodes of one site fail together, as they do in a power cut.
     #[must_use]
     pub fn with_sites(mut self, sites: impl IntoIterator<Item = (u64, String)>) -> Self {

@@ -245,7 +245,6 @@ cli-needs-invite = it needs --invite or --with; after a token or a request file,
 cli-id-has-other-data = nothing was stored, because the id { $id } has other data, which stay as they are
 cli-node-name = to give this node another server, or if its disk was wiped: plantao member replace { $name } --invite --reason troca (in a script, --request and --answer take the place of --invite)
 cli-node-works = this node works; to take it out of the cluster: plantao member remove { $text } --reason TEXT
-cli-units-reach-each-other = the units reach each other only through { $name }; first add another server with a public address: plantao member add NAME --off-site; or give member replace that address with --call
 cli-longer-than-bytes = longer than { $bytes_max } bytes
 cli-damaged-or-belongs-to-another = it is damaged, or belongs to another cluster, or to a key rotation after the restored backup
 cli-node-asks-for-more-parts = the node asks for more parts than a file has

@@ -950,6 +950,8 @@ code-NODE_NEEDED = the others cannot carry on without this node
     .majority = without { $node }, no majority of the voters would work and reach each other
     .relay = without { $node }, these would lose contact with the cluster: { $others }
     .unit = without { $node }, no unit could open patient data
+    .removal = the units reach each other only through { $name }
+    .removal-fix = first add another server with a public address: plantao member add NAME --off-site; or give member replace that address with --call
 
 code-NO_QUORUM = too few of the remaining voters answer
     .fix = restart the voters that do not answer, or demote them first

@@ -279,7 +279,6 @@ cli-needs-invite = ele exige --invite ou --with; depois de um token ou de um arq
 cli-id-has-other-data = nada foi gravado, porque o id { $id } tem outros dados, que foram mantidos
 cli-node-name = para dar outro servidor a este nó, ou se o disco dele foi apagado: plantao member replace { $name } --invite --reason troca (em um script, --request e --answer entram no lugar de --invite)
 cli-node-works = este nó está funcionando; para tirá-lo do cluster: plantao member remove { $text } --reason TEXTO
-cli-units-reach-each-other = as unidades só se alcançam por meio de { $name }; antes, adicione outro servidor com endereço público: plantao member add NAME --off-site; or give member replace that address with --call
 cli-longer-than-bytes = tem mais de { $bytes_max } bytes
 cli-damaged-or-belongs-to-another = está danificado ou é de outro cluster, ou de uma troca de chaves posterior ao backup restaurado
 cli-node-asks-for-more-parts = o nó pede mais partes do que um arquivo tem

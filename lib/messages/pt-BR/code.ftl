@@ -962,6 +962,8 @@ code-NODE_NEEDED = os outros não conseguem continuar sem este nó
     .majority = sem { $node }, não sobra uma maioria de votantes que funcionem e se alcancem
     .relay = sem { $node }, estes perdem o contato com o cluster: { $others }
     .unit = sem { $node }, nenhuma unidade consegue abrir os dados de pacientes
+    .removal = as unidades só se alcançam por meio de { $name }
+    .removal-fix = antes, adicione outro servidor com endereço público: plantao member add NOME --off-site; ou informe esse endereço ao member replace com --call
 
 code-NO_QUORUM = a maioria dos votantes que sobrariam não responde
     .fix = ligue os que não respondem ou tire antes o voto deles

@@ -278,7 +278,9 @@ fn assert_relay_is_reported(site: &SimulatedSite) {
     let promoted = site.run_json(OFFICE, "plantao member promote centro --reason teste --yes");
     assert_eq!(promoted["member_change"]["may_lose"], 0);
     let remove = "plantao member remove cofre --reason teste --confirm cofre --allow-fewer-voters";
-    site.repeat_until(OFFICE, remove, 2, "antes, adicione outro servidor com endereço público");
+    for command in [remove, "plantao member replace cofre --invite --reason teste --confirm cofre"] {
+        site.repeat_until(OFFICE, command, 2, "antes, adicione outro servidor com endereço público");
+    }
     let (_, doctor) = site.spawn(OFFICE, "plantao doctor").wait_for_exit_code();
     let pairs = ["centro ⇄ cofre direta; só centro consegue conectar", "centro ⇄ jardins por meio de cofre"];
     let doctor = doctor.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -118,7 +118,7 @@ pub(super) async fn send_to_leader(
     loop {
         match leader.change_members(request.clone()).await {
             Err(Error::Unavailable(answer)) if answer.code == Some(code::UNAVAILABLE) && Instant::now() < deadline => {}
-            answer => return answer.map_err(Failure::from_admin_error),
+            answer => return answer.map_err(Failure::from_membership_error),
         }
         sleep(POLL_INTERVAL).await;
         leader = cluster.find_leader().await.map_or(leader, |(next, _)| next);

@@ -4,7 +4,6 @@ use super::{change, find_node_to_remove, warn_of_outbox};
 use crate::certificates::leaving_server::{LeavingCertificates, warn_if_own_certificate};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::monitoring::status::ClusterStatus;
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{ConfirmationSubject, Session};
 use clap::Args;
@@ -109,7 +108,6 @@ pub(super) async fn find_leaving_certificates(
     node: &NodeStanding,
     dir: Option<&Path>,
 ) -> Result<LeavingCertificates> {
-    refuse_removing_relay(session, node).await?;
     let ca = dir.map(CertificateAuthority::open).transpose()?;
     let certificates = LeavingCertificates::find(session, vec![node.clone()], ca.as_ref()).await?;
     certificates.print_list(session);
@@ -117,13 +115,20 @@ pub(super) async fn find_leaving_certificates(
     Ok(certificates)
 }
 
-/// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
-pub(super) async fn refuse_removing_relay(session: &Session, node: &NodeStanding) -> Result<()> {
-    if node.standing() != Standing::Leaving
-        && let Some(now) = ClusterStatus::poll(&session.admin_cluster()?).await
-        && now.critical_relays().iter().any(|relay| relay.name == node.name)
-    {
-        return Err(Failure::bad_value("NODE", text!("cli-units-reach-each-other", name = node.name)));
+/// Asks the leader whether others need `node` as their relay, before anybody prepares a server to replace it. The dry run's other
+/// refusals do not apply to a replacement. The leader checks the relay again when it plans the replacement.
+pub(super) async fn preview_relay_check(session: &Session, node: &NodeStanding) -> Result<()> {
+    let cluster = session.admin_cluster()?;
+    let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
+    let trial = ChangeMembersRequest {
+        changes: vec![MemberChange { node_id: node.node_id, to: Standing::Removed.into() }],
+        allow_fewer_voters: true,
+        accept_loss: true,
+        dry_run: true,
+        ..Default::default()
+    };
+    match change::send_to_leader(&cluster, leader, trial).await {
+        Err(needed @ Failure::BadValue { .. }) => Err(needed),
+        _ => Ok(()),
     }
-    Ok(())
 }

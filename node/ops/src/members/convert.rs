@@ -15,7 +15,7 @@ use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::ops::members::{CreateJoinToken, PlanReplacement};
 use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome, View, layout, rows};
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::refusal_status;
+use plantao_proto::refusal::{refusal_status, refusal_with_help};
 use plantao_text::Phrase;
 use tonic::{Code, Status};
 
@@ -97,6 +97,10 @@ pub(crate) fn layout_version_and_changed(written: &WriteResult) -> Result<(u32, 
 pub(crate) fn to_status(refusal: &MembershipRefusal) -> Status {
     match refusal {
         MembershipRefusal::Request(error) => error_to_status(error),
+        // The code's own remedy is for a maintenance, which `--force` overrides.
+        MembershipRefusal::RelayNeeded { .. } => {
+            refusal_with_help(Code::FailedPrecondition, refusal, refusal.code(), Phrase("code-NODE_NEEDED.removal-fix"))
+        }
         other => refusal_status(Code::FailedPrecondition, other, other.code()),
     }
 }

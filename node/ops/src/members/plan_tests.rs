@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::members::RemovalUrgency;
-use crate::members::safety_checks::check_node_may_go_offline;
+use crate::members::safety_checks::{check_no_needed_relay_leaves, check_node_may_go_offline};
 use DesiredRole::{Learner as L, Removed as R, Voter as V};
 use plantao_client::topology::Topology;
 use plantao_node_clinic::images::maintenance::FilesAtRisk;
@@ -354,6 +354,29 @@ fn a_node_may_be_switched_off_only_if_the_others_can_carry_on() {
     assert_eq!(refusal(three, &[(1, 2)], &[1, 2], 1), "");
     assert!(refusal(&FIVE[..4], &[(4, 1), (4, 2)], &[1, 2], 3).ends_with("contact with the cluster: n4"));
     assert!(refusal(three, &[], &[2], 2).contains("no unit"));
+}
+
+#[test]
+fn needed_relay_leaves_only_if_it_is_silent_or_already_replaced() {
+    // Units 1 and 2 have no link of their own. Each other node is linked to both.
+    let may_leave = |wanted: &DesiredMembership, nodes: &[Peer], leaving: &[u64]| {
+        let relayed = Link { from_node_id: 1, to_node_id: 2, relay_node_id: 3, ..Link::default() };
+        let topology = Topology::new([1, 2, 3].into(), &nodes.iter().map(|one| one.id).collect(), [&relayed]);
+        let leaving = leaving.iter().copied().collect();
+        check_no_needed_relay_leaves(wanted, &leader_status(nodes), &topology, &leaving).is_ok()
+    };
+    let (three, four) = (&FIVE[..3], &FIVE[..4]);
+    let mut wanted = desired_membership(&[V, V, V, L]);
+    assert_eq!([2, 3].map(|node| may_leave(&wanted, three, &[node])), [true, false]);
+    assert!(may_leave(&wanted, &[FIVE[0], FIVE[1], FIVE[2].silent()], &[3]), "a temporary relay answers for it");
+    assert!(may_leave(&wanted, four, &[3]), "there is a second relay");
+    assert!(!may_leave(&wanted, four, &[3, 4]), "both relays would leave");
+    assert!(!may_leave(&desired_membership(&[V, V, V, DesiredRole::Leaving]), four, &[3]));
+    assert!(may_leave(&desired_membership(&[V, V, DesiredRole::Leaving]), three, &[3]), "a repeated command");
+
+    wanted.get_mut(&4).unwrap().replaces = Some(3);
+    assert!(!may_leave(&wanted, three, &[3]), "the replacement has not started");
+    assert!(may_leave(&wanted, four, &[3]));
 }
 
 #[test]

@@ -6,7 +6,8 @@ use super::lost_outboxes::LostOutboxWatcher;
 use super::plan::{MembershipPlan, MembershipStep, ReplacementPolicy, plan_membership, read_desired_membership};
 use super::safety_checks::{
     DesiredMembership, FilesOnLeavingNodes, MembershipChangeEffect, MembershipRefusal, RemovalUrgency,
-    check_membership_change, check_node_may_go_offline, is_responding, responding_members,
+    check_membership_change, check_no_needed_relay_leaves, check_node_may_go_offline, is_responding,
+    responding_members,
 };
 use crate::signals::links;
 use plantao_net::identity::Identity;
@@ -130,6 +131,9 @@ impl MembershipReconciler {
         self.leader_status()?;
         let MembershipPreview { layout, before, .. } =
             layout::preview_changes(view, &changes, version, allow_fewer_voters)?.map_err(MembershipRefusal::Rules)?;
+        let leaving: BTreeSet<u64> =
+            changes.iter().filter(|it| it.to == DesiredRole::Removed).map(|it| it.node.get()).collect();
+        self.check_no_needed_relay_leaves(&leaving)?;
         let exit = match urgency {
             RemovalUrgency::AfterCopying => layout::role_for_departing_member(view)?,
             RemovalUrgency::AtOnce | RemovalUrgency::AcceptingLoss => DesiredRole::Removed,
@@ -161,6 +165,14 @@ impl MembershipReconciler {
 
         let answering = verdict.voters.iter().filter(|id| is_responding(&status, **id)).count();
         Ok((command, ChangeForecast { version: layout.version, verdict, answering }))
+    }
+
+    /// Refuses to remove or replace the `leaving` nodes if others need one of them as their relay.
+    pub(crate) fn check_no_needed_relay_leaves(&self, leaving: &BTreeSet<u64>) -> Result<(), MembershipRefusal> {
+        let status = self.leader_status()?;
+        let consensus = self.requests.consensus();
+        let topology = links::topology(consensus, &status, &links::known_links(consensus, &status));
+        check_no_needed_relay_leaves(&self.desired_membership()?, &status, &topology, leaving)
     }
 
     /// Refuses the maintenance of `node` unless the others can carry on without it. The `unproved` voters do not count, and the

@@ -1,5 +1,5 @@
 //! Decides whether a node may leave, lose its vote or be switched off, whether an operator or the leader asks. The rules know how
-//! many nodes will vote. Only the leader knows which of them respond, and which files rely on a node.
+//! many nodes will vote. Only the leader knows which of them respond, and which files and links rely on a node.
 
 use crate::signals::links;
 use plantao_client::topology::{NodeShutdownObstacle, Topology, majority_site};
@@ -76,6 +76,9 @@ pub enum MembershipRefusal {
     /// The others could not carry on while this node is off, for this reason.
     #[error("{0}")]
     NodeNeeded(Text),
+    /// Other nodes reach each other only through the node that would leave.
+    #[error("{}", text!("code-NODE_NEEDED.removal", name))]
+    RelayNeeded { name: String },
     /// The request layer failed before the change was checked.
     #[error(transparent)]
     Request(#[from] Error),
@@ -97,7 +100,7 @@ impl MembershipRefusal {
             Self::Silent { .. } => code::NEW_VOTER_SILENT,
             Self::NoSuccessor { .. } => code::NO_SUCCESSOR,
             Self::LosesFiles { .. } => code::LOSES_FILES,
-            Self::NodeNeeded(_) => code::NODE_NEEDED,
+            Self::NodeNeeded(_) | Self::RelayNeeded { .. } => code::NODE_NEEDED,
             Self::Request(error) => error.code(),
         }
     }
@@ -145,6 +148,37 @@ pub(super) fn check_membership_change(
     let crowded = majority_site(sites).filter(|_| !planted(Bug::SitesNotAsked));
     let crowded_site = crowded.map(|(site, votes)| (site.to_owned(), votes));
     Ok(MembershipChangeEffect { crowded_site, voters, awaited_files })
+}
+
+/// Refuses an order to remove or replace the `leaving` nodes if others reach each other only through one of them, because no
+/// command would work afterwards. `status` must be the leader's.
+///
+/// A node that does not respond may always leave: it is dead or stolen, or a temporary relay answers for it. So may a node whose
+/// departure is already decided. The leader's own steps only finish such departures, so they need no check of the links.
+pub(super) fn check_no_needed_relay_leaves(
+    wanted: &DesiredMembership,
+    status: &RaftStatus,
+    topology: &Topology,
+    leaving: &BTreeSet<u64>,
+) -> Result<(), MembershipRefusal> {
+    let stays =
+        |id: u64| wanted.get(&id).is_some_and(|want| matches!(want.role, DesiredRole::Voter | DesiredRole::Learner));
+    let has_successor = |id: u64| {
+        wanted.iter().any(|(new, want)| {
+            want.role == DesiredRole::Learner && want.replaces == Some(id) && is_responding(status, *new)
+        })
+    };
+    let is_needed = |node: u64| {
+        // A second relay is no help if it leaves too.
+        let others = wanted.keys().copied().filter(|id| *id != node && (leaving.contains(id) || !stays(*id)));
+        let relays = topology.clone().without_nodes(&others.collect()).critical_relays();
+        relays.iter().any(|relay| relay.node == node)
+    };
+    leaving
+        .iter()
+        .copied()
+        .find(|&id| stays(id) && is_responding(status, id) && !has_successor(id) && is_needed(id))
+        .map_or(Ok(()), |node| Err(MembershipRefusal::RelayNeeded { name: links::member_name(status, node) }))
 }
 
 /// Refuses if the others cannot carry on while `node` is off. Only nodes that have caught up count. `status` must be the leader's.
