@@ -2,7 +2,7 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::monitoring::status::ClusterStatus;
+use crate::monitoring::status::{CAUGHT_UP_ENTRIES, ClusterStatus};
 use crate::output::{Report, Table};
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{Session, context};
@@ -19,6 +19,8 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 const SILENCE_MAX: Duration = Duration::from_secs(120);
 /// A unit fetches the root key within a second of joining, and stretching a passphrase for its slot takes some more.
 const KEY_TIME_MAX: Duration = Duration::from_secs(30);
+/// A node that has caught up lacks only entries that are younger than this, which leaves time for a slow link.
+const CAUGHT_UP_AGE_MS: u64 = 5_000;
 
 /// The leader, and its list of members.
 type LeaderView = (AdminNode, GetMembersResponse);
@@ -98,7 +100,7 @@ async fn poll_until_caught_up(
         let node = current_members(&members).find(|node| node.node_id == id && is_reachable(&members, node));
         let lag = node.and_then(|node| node.lag_entries);
         let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
-        if node.is_some_and(super::view::is_up_to_date) && !is_busy {
+        if node.is_some_and(has_caught_up) && !is_busy {
             context::sync_context_with_members(&session.global).await;
             return Ok(Some((leader, members)));
         }
@@ -115,6 +117,12 @@ async fn poll_until_caught_up(
             });
         }
     }
+}
+
+/// Checks the age of the missing entries as well as their number, because a few entries can hold a whole import.
+fn has_caught_up(node: &NodeStanding) -> bool {
+    let is_recent = node.lag_ms.is_some_and(|age| age <= CAUGHT_UP_AGE_MS);
+    node.lag_entries.is_some_and(|lag| lag == 0 || (lag <= CAUGHT_UP_ENTRIES && is_recent))
 }
 
 /// Says what the cluster has now, and which step comes next.

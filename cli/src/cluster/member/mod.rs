@@ -103,9 +103,10 @@ async fn fetch_membership(session: &Session) -> Result<(MembershipOverview, Stri
         after.and_then(|status| status.failure_margin()).unwrap_or(0)
     };
     let (may_lose, may_lose_after) = (spare(&[]), spare(&steps));
+    let states = ClusterStatus::merge(&statuses).map(|status| status.node_states()).unwrap_or_default();
     let statuses = statuses.into_iter().filter_map(|probe| probe.answer.ok());
     let versions: BTreeMap<u64, String> = statuses.map(|status| (status.node_id, status.version)).collect();
-    Ok((MembershipOverview { members, versions, may_lose, may_lose_after }, label))
+    Ok((MembershipOverview { members, versions, states, may_lose, may_lose_after }, label))
 }
 
 /// The members as the leader has them, or else the node with the latest term and layout.

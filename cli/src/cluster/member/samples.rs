@@ -3,9 +3,10 @@
 use super::view::MembershipOverview;
 use crate::golden::{SAMPLE_TIME_MS, zone};
 use crate::monitoring::status::StatusFormatter;
-use crate::output::Report;
+use crate::output::{Report, Tone};
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Standing, StepState};
+use plantao_text::Phrase;
 use std::collections::BTreeMap;
 
 fn node(node_id: u64, name: &str, site: &str, standing: Standing, voter: bool) -> NodeStanding {
@@ -55,7 +56,9 @@ fn members() -> GetMembersResponse {
 fn overview(members: GetMembersResponse) -> MembershipOverview {
     let versions = BTreeMap::from([(1, "0.1.0".to_owned()), (2, "0.1.0".to_owned()), (3, "0.1.0".to_owned())]);
     let spare = usize::from(members.steps.is_empty());
-    MembershipOverview { members, versions, may_lose: spare, may_lose_after: spare }
+    let word = |id: u64| if id == members.leader_id { Phrase("state-active") } else { Phrase("state-up-to-date") };
+    let states = members.nodes.iter().map(|node| (node.node_id, (word(node.node_id), Tone::Good))).collect();
+    MembershipOverview { members, versions, states, may_lose: spare, may_lose_after: spare }
 }
 
 fn members_during_change() -> GetMembersResponse {
@@ -111,4 +114,15 @@ pub(crate) fn sample_diff_report(lang: Lang) -> Report {
 
 pub(crate) fn empty_diff(lang: Lang) -> Report {
     with_formatter(lang, |view| overview(members()).diff_report(view))
+}
+
+#[test]
+fn member_is_behind_only_if_status_says_so() {
+    let mut members = members();
+    members.nodes[1].lag_entries = Some(500);
+    let mut overview = overview(members);
+    overview.states.insert(3, (Phrase("state-behind"), Tone::Warn));
+    overview.states.remove(&4);
+    let states = Vec::from_iter(overview.members.nodes.iter().map(|node| overview.state_cell(node, Lang::En).text));
+    assert_eq!(states, ["active", "up to date", "behind", "–"]);
 }

@@ -1,4 +1,4 @@
-//! Members as tables and as JSON. These are pure functions of the leader's response.
+//! Members as tables and as JSON. These are pure functions of the nodes' responses.
 
 use super::role_word;
 use crate::monitoring::status::StatusFormatter;
@@ -11,21 +11,12 @@ use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Sta
 use plantao_text::{Phrase, text};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Entries that a healthy follower may lack at any moment.
-const BEHIND_ENTRIES: u64 = 200;
-/// A node counts as lost if the leader has not heard from it for longer than this. `status` uses the same limit.
-const SILENT_MS: u64 = 5_000;
-
-/// Checks the age of the missing entries as well as their number, because a few entries can hold a whole import.
-pub(super) fn is_up_to_date(node: &NodeStanding) -> bool {
-    let is_recent = node.lag_ms.is_some_and(|age| age <= SILENT_MS);
-    node.lag_entries.is_some_and(|lag| lag == 0 || (lag <= BEHIND_ENTRIES && is_recent))
-}
-
 /// One node's view of the members, and the version that each node reports.
 pub(super) struct MembershipOverview {
     pub(super) members: GetMembersResponse,
     pub(super) versions: BTreeMap<u64, String>,
+    /// Each member's state as `status` shows it. Empty if no node has answered that request.
+    pub(super) states: BTreeMap<u64, (Phrase, Tone)>,
     /// How many nodes may fail as `status` counts them.
     pub(super) may_lose: usize,
     /// How many nodes may fail once the steps are done.
@@ -271,20 +262,14 @@ impl MembershipOverview {
     }
 
     /// Returns the node's pending step, or else its state.
-    fn state_cell(&self, node: &NodeStanding, lang: Lang) -> Cell {
+    pub(super) fn state_cell(&self, node: &NodeStanding, lang: Lang) -> Cell {
         if let Some(step) = self.members.steps.iter().find(|step| step.node_id == node.node_id) {
             return Cell::new(describe_step(step, lang), Tone::Warn);
         }
-        let knows = self.members.leader_id == self.members.node_id && self.members.leader_id != 0;
-        let (word, tone) = match node {
-            _ if !node.member && node.standing() == Standing::Removed => (Phrase("removed"), Tone::Plain),
-            _ if node.node_id == self.members.leader_id => (Phrase("state-active"), Tone::Good),
-            _ if !knows => return "–".into(),
-            _ if node.last_contact_ms.is_none_or(|silent| silent > SILENT_MS) => (Phrase("state-silent"), Tone::Bad),
-            _ if !is_up_to_date(node) => (Phrase("state-behind"), Tone::Warn),
-            _ => (Phrase("state-up-to-date"), Tone::Good),
-        };
-        Cell::phrase(lang, word, tone)
+        if !node.member && node.standing() == Standing::Removed {
+            return Cell::phrase(lang, Phrase("removed"), Tone::Plain);
+        }
+        self.states.get(&node.node_id).map_or_else(|| "–".into(), |&(word, tone)| Cell::phrase(lang, word, tone))
     }
 
     fn lag_text(&self, node: &NodeStanding, lang: Lang) -> String {

@@ -23,7 +23,7 @@ mod view;
 pub(crate) use faults::describe_with_code;
 pub(crate) use pairs::NodePair;
 pub(crate) use poll::{StatusProbe, answering_nodes, connect_failure, poll_status};
-pub(crate) use readiness::unserved_format_level_warning;
+pub(crate) use readiness::{CAUGHT_UP_ENTRIES, unserved_format_level_warning};
 pub(crate) use view::StatusFormatter;
 
 use crate::exit::Exit;

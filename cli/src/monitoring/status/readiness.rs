@@ -4,8 +4,9 @@ use super::ClusterStatus;
 use plantao_proto::admin::v1::{GetStatusResponse, Member, Urgency, Warning};
 use plantao_text::code;
 
-/// A node has caught up once it lacks no more entries than a working follower may at any moment.
-const CAUGHT_UP_ENTRIES: u64 = 200;
+/// A command that waits for a new or restarted node goes on once the node lacks no more entries than a working follower may at
+/// any moment. A node that lacks more is not yet called behind: only the leader's finding says that.
+pub(crate) const CAUGHT_UP_ENTRIES: u64 = 200;
 
 /// The warning of a node that does not serve the format level of its data.
 pub(crate) fn unserved_format_level_warning(own: &GetStatusResponse) -> Option<&Warning> {

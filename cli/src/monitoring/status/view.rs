@@ -9,6 +9,7 @@ use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_span, say};
 use plantao_proto::admin::v1::{LeadPause, Link, NodeCopies, NodeRole};
 use plantao_text::{Phrase, Text, text};
+use std::collections::BTreeMap;
 
 pub(crate) struct StatusFormatter<'a> {
     pub(crate) lang: Lang,
@@ -32,6 +33,11 @@ impl<'a> StatusFormatter<'a> {
 }
 
 impl ClusterStatus {
+    /// Returns each member's state, as the table shows it.
+    pub(crate) fn node_states(&self) -> BTreeMap<u64, (Phrase, Tone)> {
+        self.nodes.iter().map(|node| (node.member.node_id, node.state(self))).collect()
+    }
+
     pub(crate) fn report(&self, view: &StatusFormatter<'_>) -> Report {
         let warnings = self.warnings();
         let word = match self.exit_code() {
@@ -219,7 +225,12 @@ impl ClusterStatus {
 
 impl NodeStatus {
     fn state_cell(&self, status: &ClusterStatus, lang: Lang) -> Cell {
-        let (word, tone) = match &self.own_status {
+        let (word, tone) = self.state(status);
+        Cell::phrase(lang, word, tone)
+    }
+
+    fn state(&self, status: &ClusterStatus) -> (Phrase, Tone) {
+        match &self.own_status {
             None if !self.alive => (Phrase("state-silent"), Tone::Bad),
             _ if self.member.disk_fails => (Phrase("state-disk-fails"), Tone::Bad),
             Some(own) if self.member.keyed && !own.unsealed => (Phrase("state-sealed"), Tone::Warn),
@@ -228,8 +239,7 @@ impl NodeStatus {
             _ if self.member.lacks_evidence => (Phrase("state-unproved"), Tone::Warn),
             _ if self.role(status) == NodeRole::Leader => (Phrase("state-active"), Tone::Good),
             _ => (Phrase("state-up-to-date"), Tone::Good),
-        };
-        Cell::phrase(lang, word, tone)
+        }
     }
 }
 

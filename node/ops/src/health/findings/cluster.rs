@@ -19,8 +19,9 @@ pub(crate) const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
 const ONE_WAY_AFTER: Duration = Duration::from_secs(5);
 /// A clock offset is reported above half of the tolerated skew, or above this limit if that is less.
 const CLOCK_DRIFT_MAX: Duration = Duration::from_secs(1);
-/// A member that does not keep up gets its lag named above this number of entries.
-const LAG_MAX: u64 = 1_000;
+/// A member that does not keep up is reported as behind above this number of entries. The smaller limits of a promotion and of a
+/// command that waits for a node say when that step may go on, and report no fault.
+const BEHIND_ABOVE_ENTRIES: u64 = 1_000;
 
 kinds! {
     NO_LEADER(): Fault(Today) => {
@@ -191,7 +192,7 @@ fn check_members(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
         let disk = member.disk.map(|fault| causes::disk_finding(fault, name));
         let low = (member.is_disk_low && disk.as_ref().is_none_or(|it| !it.is_of_kind(&DISK_LOW)))
             .then(|| DISK_LOW.with([name]));
-        let behind = member.lag.filter(|lag| *lag > LAG_MAX).map(|lag| MEMBER_BEHIND.with([name, &lag]));
+        let behind = member.lag.filter(|lag| *lag > BEHIND_ABOVE_ENTRIES).map(|lag| MEMBER_BEHIND.with([name, &lag]));
         let lapsed = member.has_lapsed_lease.then(|| LEASE_LAPSED.with([name]));
         findings.extend([disk, low, behind, lapsed].into_iter().flatten().map(|one| one.about(member.id, name)));
         findings.extend(member.has_failed_lookup.then(|| NAME_FAILS.with([&member.address, name])));
