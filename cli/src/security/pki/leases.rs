@@ -3,6 +3,7 @@
 use crate::certificates::leaving_server::server_identities;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
+use crate::monitoring::status::ClusterStatus;
 use crate::output::{Report, Table, or_dash};
 use crate::session::Session;
 use crate::time::{self, Zone};
@@ -12,12 +13,12 @@ use futures_util::stream::FuturesUnordered;
 use plantao_client::{AdminNode, Cluster};
 use plantao_json::object;
 use plantao_messages::{Lang, say};
-use plantao_proto::admin::v1::{Certificate, KnownCertificate, NodeStanding};
-use plantao_text::Phrase;
+use plantao_net::identity::Identity;
+use plantao_net::pki::EXPIRY_NOTICE_DAYS;
+use plantao_proto::admin::v1::{Certificate, KnownCertificate, NodeStanding, Warning};
+use plantao_text::{Phrase, code};
 use std::collections::BTreeMap;
 
-/// `--due` shows the certificates that expire within this many days.
-const DUE_DAYS: u32 = 10;
 const SERIAL_DIGITS_MIN: usize = 8;
 
 #[derive(Debug, Args)]
@@ -27,18 +28,28 @@ pub(crate) struct AdmitArgs {
 }
 
 pub(super) async fn list_certificates(only_due: bool, session: &Session) -> Result<Exit> {
-    let mut certificates = session.admin_cluster()?.certificates().await?;
+    let cluster = session.admin_cluster()?;
+    let mut certificates = cluster.certificates().await?;
     if only_due {
-        let soon_ms = time::now_ms() + i64::from(DUE_DAYS) * 86_400_000;
-        certificates.retain(|known| known.revoked_ms.is_none());
-        let lasts = |known: &&KnownCertificate| {
-            to_certificate(known).not_after_ms > soon_ms && known.lease_days_left.is_none_or(|days| days > DUE_DAYS)
-        };
-        let served: Vec<String> =
-            certificates.iter().filter(lasts).map(|known| to_certificate(known).identity).collect();
-        certificates.retain(|known| !served.contains(&to_certificate(known).identity));
+        retain_due(&mut certificates, &ClusterStatus::fetch(&cluster).await?.faults, time::now_ms());
     }
     print_certificates(session, certificates).await
+}
+
+/// Keeps the certificates that the findings name: those of a node that reports its own as due, and those of any holder that has
+/// none beyond the notice period.
+fn retain_due(certificates: &mut Vec<KnownCertificate>, faults: &[Warning], now_ms: i64) {
+    let soon_ms = now_ms + i64::from(EXPIRY_NOTICE_DAYS) * 86_400_000;
+    let is_reported = |node: u64| faults.iter().any(|it| (it.code, it.node_id) == (code::CERTIFICATE_ENDS, node));
+    let lasts = |known: &&KnownCertificate| {
+        let Certificate { identity, not_after_ms, .. } = to_certificate(known);
+        not_after_ms > soon_ms
+            && known.lease_days_left.is_none_or(|days| days > EXPIRY_NOTICE_DAYS)
+            && !matches!(identity.parse::<Identity>(), Ok(Identity::Node { id, .. }) if is_reported(id))
+    };
+    certificates.retain(|known| known.revoked_ms.is_none());
+    let served: Vec<String> = certificates.iter().filter(lasts).map(|known| to_certificate(known).identity).collect();
+    certificates.retain(|known| !served.contains(&to_certificate(known).identity));
 }
 
 pub(super) async fn readmit_certificate(args: &AdmitArgs, session: &Session) -> Result<Exit> {
@@ -144,4 +155,21 @@ pub(super) fn certificate_list_report(
         .left(Phrase("not-after"), |(certificate, _)| zone.format_minute(certificate.not_after_ms, lang))
         .left(Phrase("serial"), |(certificate, _)| &certificate.serial);
     Report::many("lease_list", "certificates", items, table)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn due_certificates_are_those_that_the_findings_name() {
+        let known = |(name, days): (&str, i64)| {
+            let identity = format!("spiffe://estetica-sul/{name}");
+            let certificate = Certificate { identity, not_after_ms: days * 86_400_000, ..Certificate::default() };
+            KnownCertificate { certificate: Some(certificate), ..KnownCertificate::default() }
+        };
+        let mut all = Vec::from([("node/1", 20), ("node/2", 20), ("operator/ana", 9), ("operator/rui", 6)].map(known));
+        retain_due(&mut all, &[Warning { code: code::CERTIFICATE_ENDS, node_id: 2, ..Warning::default() }], 0);
+        assert_eq!(all, [("node/2", 20), ("operator/rui", 6)].map(known));
+    }
 }

@@ -87,6 +87,10 @@ pub const PROGRAM_LIFETIME: Duration = Duration::from_secs(30 * DAY.as_secs());
 /// The maximum lifetime of a leaf certificate, which limits how long a lost key is useful.
 pub const LIFETIME_MAX: Duration = Duration::from_secs(398 * DAY.as_secs());
 
+/// `plantao todo` and `plantao pki list --due` name a certificate or a lease this many days before it ends. The cluster does not
+/// know when a certificate began, so it cannot use the last third of its life, as the holder and the CA do.
+pub const EXPIRY_NOTICE_DAYS: u32 = 7;
+
 /// Certificates are backdated by this much, for computers whose clock is behind.
 const BACKDATED: Duration = Duration::from_secs(60 * 60);
 

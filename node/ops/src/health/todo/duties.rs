@@ -14,6 +14,7 @@ use plantao_messages::deadlines::split_deadline_text;
 use plantao_messages::protection::ProtectionFacts;
 use plantao_messages::todo::CA_DRIVE as CA_DRIVE_ID;
 use plantao_net::archive::DAY_MS;
+use plantao_net::pki::EXPIRY_NOTICE_DAYS;
 use plantao_net::system::shell::shell_word;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::is_step_done_since;
@@ -122,7 +123,7 @@ pub(super) fn deadline_tasks(deadlines: &Deadlines, lang: Lang, now: ClusterTime
     let mut findings = Vec::new();
     let of_outage = deadlines.of_own_outbox(lang)?.into_iter().chain(deadlines.of_silent_units(lang)?);
     let mut expired = 0;
-    let of_credentials = deadlines.of_credentials(lang)?.into_iter().map(|one| (one, 7));
+    let of_credentials = deadlines.of_credentials(lang)?.into_iter().map(|one| (one, i64::from(EXPIRY_NOTICE_DAYS)));
     for (one, days) in of_outage.map(|one| (one, 1)).chain(of_credentials) {
         let topic = one.id.split('.').next().unwrap_or_default();
         let left_ms = one.at_ms - now.millis();
