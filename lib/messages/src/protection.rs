@@ -1,12 +1,8 @@
 //! How well the clinic's data is protected, for its owner: the lines of the monthly report and of the page *Proteção*.
+//! The node applies every limit and goal, so the facts carry its verdicts.
 
 use crate::functions::count_with_noun;
 
-const DAY_MS: i64 = 86_400_000;
-/// A drill is overdue at this age, because drills are due monthly.
-const OVERDUE_MS: i64 = 35 * DAY_MS;
-/// The acceptable downtime in a month, which equals the goal for one whole restore.
-const STOPPED_MS_MAX: i64 = 15 * 60_000;
 /// More names would not fit on a card of the page.
 const COMPUTERS_NAMED_MAX: usize = 5;
 /// The answer of a line that is neither in order nor at fault, unless it has advice.
@@ -29,7 +25,9 @@ pub struct ProtectionFacts {
     /// The youngest offline copy should have been updated.
     pub is_offline_overdue: bool,
     pub drill: Option<DrillFacts>,
-    pub stoppages_ms: Vec<i64>,
+    /// How often the whole cluster has stopped writing in the period.
+    pub stoppages: usize,
+    pub downtime: Measurement,
     /// A restore during or after the period has forgotten the stoppages since its backup.
     pub is_restored: bool,
     pub certificates: CertificateFacts,
@@ -106,17 +104,26 @@ pub struct DrillFacts {
     /// The drill restored from a disk or a bucket, and not from a node's own archive.
     pub is_of_backup: bool,
     pub has_restored: bool,
-    /// The measured value, and the goal.
-    pub rpo_ms: (i64, i64),
-    pub rto_ms: (i64, i64),
+    /// The drill is too old to count as proof.
+    pub is_overdue: bool,
+    pub rpo: Measurement,
+    pub rto: Measurement,
 }
 
 impl DrillFacts {
     /// Whether the drill restored the data, and is not overdue.
     #[must_use]
     pub const fn is_recent_success(&self) -> bool {
-        self.has_restored && self.ms_ago <= OVERDUE_MS
+        self.has_restored && !self.is_overdue
     }
+}
+
+/// A measured time, with its goal.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Measurement {
+    pub ms: i64,
+    pub goal_ms: i64,
+    pub misses_goal: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -174,12 +181,12 @@ fn report_line(
     ReportLine { topic, answer: answer.into(), detail: detail.into(), advice, items: Vec::new() }
 }
 
-fn goal_line(topic: &'static str, measured: Option<(i64, i64)>, advice: &'static str) -> ReportLine {
-    let Some((took, goal)) = measured else {
+fn goal_line(topic: &'static str, measured: Option<Measurement>, advice: &'static str) -> ReportLine {
+    let Some(Measurement { ms, goal_ms, misses_goal }) = measured else {
         return report_line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto."));
     };
-    let detail = format!("Meta: {}.", format_duration(goal));
-    report_line(topic, format_duration(took), detail, (took > goal).then_some(advice))
+    let detail = format!("Meta: {}.", format_duration(goal_ms));
+    report_line(topic, format_duration(ms), detail, misses_goal.then_some(advice))
 }
 
 /// The list of `plantao todo` in the monthly report. `open` counts the items that are not accepted.
@@ -195,15 +202,15 @@ impl ProtectionFacts {
     pub fn report_lines(&self) -> Vec<ReportLine> {
         let CertificateFacts { in_use, leased, ending } = self.certificates;
         let restored = self.drill.filter(|drill| drill.has_restored);
-        let rpo_ms = restored.map(|drill| drill.rpo_ms);
-        let rto_ms = restored.map(|drill| drill.rto_ms);
+        let rpo = restored.map(|drill| drill.rpo);
+        let rto = restored.map(|drill| drill.rto);
         let lines = [
             self.copies_line(),
             self.archive_line(),
             self.offline_backup_line(),
             self.drill_line(),
-            goal_line("Perda no simulado (RPO)", rpo_ms, "Atualize o backup com mais frequência."),
-            goal_line("Tempo para restaurar (RTO)", rto_ms, "Use um disco ou computador mais rápido."),
+            goal_line("Perda no simulado (RPO)", rpo, "Atualize o backup com mais frequência."),
+            goal_line("Tempo para restaurar (RTO)", rto, "Use um disco ou computador mais rápido."),
             self.downtime_line(),
             report_line(
                 "Certificados",
@@ -235,16 +242,17 @@ impl ProtectionFacts {
     }
 
     fn downtime_line(&self) -> ReportLine {
-        let total_ms: i64 = self.stoppages_ms.iter().sum();
-        let known = count_with_noun(self.stoppages_ms.len() as u64, "parada", "paradas");
-        let (answer, detail) = match (self.is_restored, total_ms) {
+        let Measurement { ms: total_ms, goal_ms, misses_goal } = self.downtime;
+        let known = count_with_noun(self.stoppages as u64, "parada", "paradas");
+        let (answer, detail): (String, String) = match (self.is_restored, total_ms) {
             (true, 0) => (UNKNOWN_ANSWER.into(), RESTORED_NOTE.into()),
             (true, _) => (format!("Pelo menos {}", format_duration(total_ms)), RESTORED_NOTE.into()),
             (false, 0) => ("Nenhum".into(), format!("{known} de toda a rede no período.")),
             (false, _) => (format_duration(total_ms), format!("{known} de toda a rede no período.")),
         };
-        let advice = "Passou de 15 minutos. Pergunte à TI qual foi a causa, e como evitá-la.";
-        report_line("Minutos sem gravar", answer, detail, (total_ms > STOPPED_MS_MAX).then_some(advice))
+        let detail = if misses_goal { format!("{detail} Meta: {}.", format_duration(goal_ms)) } else { detail };
+        let advice = "Passou da meta. Pergunte à TI qual foi a causa, e como evitá-la.";
+        report_line("Minutos sem gravar", answer, detail, misses_goal.then_some(advice))
     }
 
     fn computers_line(&self) -> Option<ReportLine> {
@@ -353,6 +361,8 @@ pub fn format_duration(milliseconds: i64) -> String {
 mod tests {
     use super::*;
 
+    const DAY_MS: i64 = 86_400_000;
+
     #[test]
     fn report_flags_a_late_import_source_beside_a_punctual_one() {
         let source =
@@ -419,16 +429,18 @@ mod tests {
                 .1
                 .contains("– Minutos sem gravar: Sem informação")
         );
+        let missed = Measurement { ms: 1_200_000, goal_ms: 900_000, misses_goal: true };
         assert_eq!(
-            in_order(&ProtectionFacts { stoppages_ms: vec![600_000; 2], ..ProtectionFacts::default() }),
+            in_order(&ProtectionFacts { stoppages: 2, downtime: missed, ..ProtectionFacts::default() }),
             ["Em dia"]
         );
         let drill = Some(DrillFacts {
             is_of_backup: false,
             ms_ago: 40 * DAY_MS,
             has_restored: true,
-            rpo_ms: (901_000, 900_000),
-            rto_ms: (402_000, 900_000),
+            is_overdue: true,
+            rpo: missed,
+            rto: Measurement { ms: 402_000, goal_ms: 900_000, misses_goal: false },
         });
         assert_eq!(
             in_order(&ProtectionFacts { drill, ..ProtectionFacts::default() }),

@@ -1,8 +1,8 @@
-//! Gathers the facts of the monthly report and of the page *Proteção*. `plantao_messages::protection` judges and words them.
+//! Gathers the facts of the monthly report and of the page *Proteção*. `plantao_messages::protection` only words them.
 
 use crate::backup::archive::ArchiveState;
 use crate::backup::copies::BackupCopy;
-use crate::backup::drill::DRILLS_READ_MAX;
+use crate::backup::drill::{DRILLS_READ_MAX, is_drill_overdue, meets_goal};
 use crate::backup::plugged_disk::PluggedDisk;
 use crate::backup::proof::{self, Prover};
 use crate::computers::status;
@@ -10,7 +10,7 @@ use crate::health::node_components::NodeComponents;
 use crate::signals::cached::Cached;
 use crate::signals::import_sources;
 use plantao_messages::protection::{
-    AccountSecurityFacts, CertificateFacts, ComputerFacts, CopyFacts, DrillFacts, ProtectionFacts,
+    AccountSecurityFacts, CertificateFacts, ComputerFacts, CopyFacts, DrillFacts, Measurement, ProtectionFacts,
 };
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_clinic::people::People;
@@ -28,6 +28,8 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 const DAY_MS: i64 = 86_400_000;
+/// The acceptable time without writes in a month, which equals the default goal for one whole restore.
+const DOWNTIME_GOAL_MS: i64 = 15 * 60_000;
 /// A proof asks every node, so readers share one for this long.
 const PROOF_AGE_MAX: Duration = Duration::from_secs(30);
 /// A failed proof expires sooner, because an operator who has fixed the cause checks again at once.
@@ -66,6 +68,7 @@ impl Protection {
             merge_outages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
         let within =
             whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
+        let stoppages_ms = Vec::from_iter(within.filter(|length| *length > 0));
         let everybody = rows::people(view)?;
         let restored_at = plantao_node_rules::ops::backup::last_restored_at(view)?;
         let now_of_day = self.requests.time_of_day()?;
@@ -92,7 +95,8 @@ impl Protection {
             has_folder: backups.iter().any(|one| matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share))),
             is_offline_overdue: offline.is_some_and(BackupCopy::is_overdue),
             drill: last_drill(view, now)?,
-            stoppages_ms: within.filter(|length| *length > 0).collect(),
+            stoppages: stoppages_ms.len(),
+            downtime: downtime(&stoppages_ms),
             is_restored: restored_at.is_some_and(|at| at > period.start),
             certificates: self.certificate_facts(view, now)?,
             sources: import_sources::regular_sources(&self.requests)?,
@@ -168,16 +172,36 @@ fn summarize_copy_proof(report: &proof::ProofReport) -> CopyFacts {
 }
 
 fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<DrillFacts>, Error> {
-    let mut ended = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter_map(|row| Some((row.scenario, row.end?)));
-    Ok(ended.find(|(_, (_, result))| result.verdict != DrillVerdict::Stopped).map(|(scenario, (at, result))| {
-        let worst =
-            |of: fn(&rows::DrillMeasurement) -> u64| result.measures.iter().map(of).max().unwrap_or(0).cast_signed();
+    let drills = rows::drills(view, DRILLS_READ_MAX)?;
+    let mut ended = drills.iter().filter_map(|row| Some((row, row.end.as_ref()?)));
+    Ok(ended.find(|(_, (_, result))| result.verdict != DrillVerdict::Stopped).map(|(row, (at, result))| {
+        let worst = |of: fn(&rows::DrillMeasurement) -> u64, goal_ms: u64| {
+            let ms = result.measures.iter().map(of).max().unwrap_or(0);
+            Measurement { ms: ms.cast_signed(), goal_ms: goal_ms.cast_signed(), misses_goal: !meets_goal(ms, goal_ms) }
+        };
         DrillFacts {
             ms_ago: now.millis() - at.millis(),
-            is_of_backup: scenario.reads_a_backup(),
+            is_of_backup: row.scenario.reads_a_backup(),
             has_restored: result.verdict != DrillVerdict::Failed,
-            rpo_ms: (worst(|one| one.rpo_ms), result.rpo_goal_ms.cast_signed()),
-            rto_ms: (worst(|one| one.rto_ms), result.rto_goal_ms.cast_signed()),
+            is_overdue: is_drill_overdue(row.started_at, now),
+            rpo: worst(|one| one.rpo_ms, result.rpo_goal_ms),
+            rto: worst(|one| one.rto_ms, result.rto_goal_ms),
         }
     }))
+}
+
+fn downtime(stoppages_ms: &[i64]) -> Measurement {
+    let ms: i64 = stoppages_ms.iter().sum();
+    Measurement { ms, goal_ms: DOWNTIME_GOAL_MS, misses_goal: ms > DOWNTIME_GOAL_MS }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stoppages_count_together_against_the_goal() {
+        assert!(!downtime(&[600_000]).misses_goal);
+        assert!(downtime(&[600_000; 2]).misses_goal);
+    }
 }

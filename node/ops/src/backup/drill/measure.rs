@@ -23,6 +23,11 @@ pub(super) struct DrillFetchTimes {
     pub(super) chunks_ms: u64,
 }
 
+/// Whether a measured RPO or RTO meets its goal.
+pub(crate) const fn meets_goal(measured_ms: u64, goal_ms: u64) -> bool {
+    measured_ms <= goal_ms
+}
+
 /// Compares the restored data with `live`, and returns each module's measures. Blocks, because it reads a row for every item.
 pub(super) fn measure_restore_per_module(
     live: &dyn View,

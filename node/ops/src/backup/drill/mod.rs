@@ -19,10 +19,12 @@ mod settings;
 
 pub use file_stream::BackupFileStream;
 pub use measure::count_restic_files;
+pub(crate) use measure::meets_goal;
 pub use report::{module_name, signed_drill_report};
 pub use runner::{DrillOptions, Drills};
 pub use samples::{DrillSamples, SampledBackupFile, SampledVersion};
 pub use sandbox::{RestoredSummary, SandboxFailure, SandboxRequest, ServedSamples};
+pub(crate) use schedule::is_drill_overdue;
 pub use schedule::{DRILLS_READ_MAX, LatestDrillResults};
 pub use settings::DrillSettings;
 

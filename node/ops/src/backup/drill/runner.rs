@@ -296,7 +296,9 @@ impl Drills {
     /// Records the drill's result in the Raft log, and retries until the entry is committed.
     async fn record_result(&self, number: u32, measures: Result<Measures>) {
         let (rpo_goal_ms, rto_goal_ms) = (millis(self.shared.settings.rpo_goal), millis(self.shared.settings.rto_goal));
-        let meets_goals = |one: &DrillMeasurement| one.rpo_ms <= rpo_goal_ms && one.rto_ms <= rto_goal_ms;
+        let meets_goals = |one: &DrillMeasurement| {
+            super::meets_goal(one.rpo_ms, rpo_goal_ms) && super::meets_goal(one.rto_ms, rto_goal_ms)
+        };
         let (verdict, why, measures) = match measures {
             Ok(measures) if measures.iter().all(meets_goals) => (DrillVerdict::Passed, Text::default(), measures),
             Ok(measures) => (DrillVerdict::GoalMissed, Text::default(), measures),

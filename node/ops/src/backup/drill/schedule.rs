@@ -41,7 +41,7 @@ impl LatestDrillResults {
 
     /// Whether the scenario's last drill failed, or none has succeeded recently.
     pub fn is_overdue(&self, now: ClusterTime) -> bool {
-        self.failed.is_some() || is_older_than(self.restored_at, OVERDUE_MS, now)
+        self.failed.is_some() || self.restored_at.is_none_or(|at| is_drill_overdue(at, now))
     }
 
     /// Whether a node should run the scenario in its next quiet hour.
@@ -50,6 +50,11 @@ impl LatestDrillResults {
             && (self.failed.is_some() || is_older_than(self.restored_at, INTERVAL_MS, now))
             && is_older_than(self.tried_at, RETRY_MS, now)
     }
+}
+
+/// Whether a drill that began at `started_at` is too old to count as proof.
+pub(crate) fn is_drill_overdue(started_at: ClusterTime, now: ClusterTime) -> bool {
+    is_older_than(Some(started_at), OVERDUE_MS, now)
 }
 
 fn is_older_than(time: Option<ClusterTime>, age_ms: i64, now: ClusterTime) -> bool {

@@ -43,18 +43,15 @@ pub(super) fn protection_response(todo: &TodoList, report: &TodoReport) -> ApiRe
         places: site_reports(todo, report, &known_links, now)?,
         links: link_pairs_to_wire(&known_links),
         backups: backups.iter().map(|one| backup_copy_to_wire(one, &backups)).collect(),
-        drill: facts.drill.map(|drill| {
-            let ((rto_ms, rto_goal_ms), (rpo_ms, rpo_goal_ms)) = (drill.rto_ms, drill.rpo_ms);
-            v1::ProtectionDrill {
-                ended_ms: now.millis() - drill.ms_ago,
-                restored: drill.has_restored,
-                of_backup: drill.is_of_backup,
-                recent_proof: drill.is_recent_success(),
-                rto_ms,
-                rto_goal_ms,
-                rpo_ms,
-                rpo_goal_ms,
-            }
+        drill: facts.drill.map(|drill| v1::ProtectionDrill {
+            ended_ms: now.millis() - drill.ms_ago,
+            restored: drill.has_restored,
+            of_backup: drill.is_of_backup,
+            recent_proof: drill.is_recent_success(),
+            rto_ms: drill.rto.ms,
+            rto_goal_ms: drill.rto.goal_ms,
+            rpo_ms: drill.rpo.ms,
+            rpo_goal_ms: drill.rpo.goal_ms,
         }),
         archived_since_ms: facts.archived_ms.map_or(0, |reach| now.millis() - reach),
         now_ms: now.millis(),

@@ -182,11 +182,10 @@ fn add_backup_tasks(findings: &mut Vec<Finding>, copies: &[BackupCopy], restored
 
 /// Returns the task to run a drill, if one is due. A failed drill is not a task, because it is reported as a fault.
 fn drill_task(view: &dyn View, facts: &ProtectionFacts) -> Result<Option<Finding>, ViewFault> {
-    let is_late = |(took_ms, goal_ms): (i64, i64)| took_ms > goal_ms;
     let kind = match (facts.drill, last_key_rotation_at(view)?) {
         (None, _) => NO_DRILL,
-        (Some(drill), _) if drill.has_restored && !drill.is_recent_success() => NO_DRILL,
-        (Some(drill), _) if drill.has_restored && is_late(drill.rto_ms) => SLOW_DRILL,
+        (Some(drill), _) if drill.has_restored && drill.is_overdue => NO_DRILL,
+        (Some(drill), _) if drill.has_restored && drill.rto.misses_goal => SLOW_DRILL,
         (_, Some(at)) if !has_successful_drill_since(view, at)? => NO_DRILL_SINCE_ROTATION,
         _ => return Ok(None),
     };
