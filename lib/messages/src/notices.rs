@@ -489,7 +489,7 @@ pub fn node_removed_mail(title: &str) -> (String, String) {
 #[must_use]
 pub fn monthly_report_mail(month: &str, lines: &[ReportLine]) -> (String, String) {
     let verdict = if lines.iter().all(|line| line.advice.is_none()) { "tudo em ordem" } else { "há pendências" };
-    let problems = lines.iter().map(|ReportLine { topic, answer, detail, advice, items }| {
+    let problems = lines.iter().map(|ReportLine { topic, answer, detail, advice, items, .. }| {
         let items = String::from_iter(items.iter().map(|item| format!("  - {item}\n")));
         match advice {
             None if answer == UNKNOWN_ANSWER => format!("– {topic}: {answer}. {detail}\n{items}"),

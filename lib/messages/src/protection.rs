@@ -7,6 +7,13 @@ use crate::functions::count_with_noun;
 const COMPUTERS_NAMED_MAX: usize = 5;
 /// The answer of a line that is neither in order nor at fault, unless it has advice.
 pub const UNKNOWN_ANSWER: &str = "Sem informação";
+/// The ids of the lines that the page *Proteção* selects.
+pub const COPIES_LINE: &str = "copies";
+pub const DOWNTIME_LINE: &str = "downtime";
+pub const CERTIFICATES_LINE: &str = "certificates";
+pub const COMPUTERS_LINE: &str = "computers";
+pub const IMPORTS_LINE: &str = "imports";
+pub const SIGN_INS_LINE: &str = "sign-ins";
 const RESTORED_NOTE: &str = "A rede foi restaurada, e não conhece as paradas entre o backup e a restauração.";
 
 #[derive(Clone, Debug, Default)]
@@ -150,13 +157,13 @@ impl AccountSecurityFacts {
         let reviews = "Mantenha ou encerre cada acesso na página Pessoas.";
         [
             report_line(
-                "Entradas recusadas",
+                (SIGN_INS_LINE, "Entradas recusadas"),
                 self.failed_sign_ins.to_string(),
                 format!("Pessoas bloqueadas agora: {}.", self.locked),
                 (self.locked > 0).then_some("Veja em Pessoas quem está bloqueado e pergunte se foi a própria pessoa."),
             ),
-            waiting("Acessos de emergência", self.emergencies, "Leia os motivos na página Pessoas."),
-            waiting("Acessos a manter ou encerrar", self.reviews_due, reviews),
+            waiting(("emergencies", "Acessos de emergência"), self.emergencies, "Leia os motivos na página Pessoas."),
+            waiting(("reviews", "Acessos a manter ou encerrar"), self.reviews_due, reviews),
         ]
     }
 }
@@ -164,6 +171,8 @@ impl AccountSecurityFacts {
 /// One topic of the report. The topic is in order if it has no advice.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReportLine {
+    /// Programs select a line by this id, which stays when the heading is reworded.
+    pub id: &'static str,
     pub topic: &'static str,
     pub answer: String,
     pub detail: String,
@@ -172,16 +181,19 @@ pub struct ReportLine {
     pub items: Vec<String>,
 }
 
+/// The id and the heading of a line.
+type Topic = (&'static str, &'static str);
+
 fn report_line(
-    topic: &'static str,
+    (id, topic): Topic,
     answer: impl Into<String>,
     detail: impl Into<String>,
     advice: Option<&'static str>,
 ) -> ReportLine {
-    ReportLine { topic, answer: answer.into(), detail: detail.into(), advice, items: Vec::new() }
+    ReportLine { id, topic, answer: answer.into(), detail: detail.into(), advice, items: Vec::new() }
 }
 
-fn goal_line(topic: &'static str, measured: Option<Measurement>, advice: &'static str) -> ReportLine {
+fn goal_line(topic: Topic, measured: Option<Measurement>, advice: &'static str) -> ReportLine {
     let Some(Measurement { ms, goal_ms, misses_goal }) = measured else {
         return report_line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto."));
     };
@@ -194,7 +206,7 @@ fn goal_line(topic: &'static str, measured: Option<Measurement>, advice: &'stati
 pub fn todo_line(open: usize, items: Vec<String>) -> ReportLine {
     let answer = if open == 0 { "Nada".to_owned() } else { count_with_noun(open as u64, "item", "itens") };
     let advice = (open > 0).then_some("A TI vê como resolver em: plantao todo");
-    ReportLine { items, ..report_line("O que falta fazer", answer, "", advice) }
+    ReportLine { items, ..report_line(("todo", "O que falta fazer"), answer, "", advice) }
 }
 
 impl ProtectionFacts {
@@ -209,11 +221,11 @@ impl ProtectionFacts {
             self.archive_line(),
             self.offline_backup_line(),
             self.drill_line(),
-            goal_line("Perda no simulado (RPO)", rpo, "Atualize o backup com mais frequência."),
-            goal_line("Tempo para restaurar (RTO)", rto, "Use um disco ou computador mais rápido."),
+            goal_line(("drill-rpo", "Perda no simulado (RPO)"), rpo, "Atualize o backup com mais frequência."),
+            goal_line(("drill-rto", "Tempo para restaurar (RTO)"), rto, "Use um disco ou computador mais rápido."),
             self.downtime_line(),
             report_line(
-                "Certificados",
+                (CERTIFICATES_LINE, "Certificados"),
                 if ending == 0 { "Em dia".into() } else { format!("{ending} no fim da validade") },
                 format!("Em uso: {in_use}; sem necessidade de renovação: {}.", leased.min(in_use)),
                 (ending > 0).then_some("Peça à TI para renová-los: plantao pki list --due"),
@@ -224,7 +236,7 @@ impl ProtectionFacts {
     }
 
     fn archive_line(&self) -> ReportLine {
-        let topic = "Voltar no tempo";
+        let topic = ("archive", "Voltar no tempo");
         match self.archived_ms.map(format_duration) {
             Some(reach) => {
                 report_line(topic, format!("Até {reach} atrás"), "Qualquer segundo pode ser restaurado.", None)
@@ -234,7 +246,7 @@ impl ProtectionFacts {
     }
 
     fn drill_line(&self) -> ReportLine {
-        let (topic, advice) = ("Último simulado", "Peça à TI um simulado: plantao drill run deletion");
+        let (topic, advice) = (("drill", "Último simulado"), "Peça à TI um simulado: plantao drill run deletion");
         let Some(drill) = self.drill else { return report_line(topic, "Nenhum", "", Some(advice)) };
         let answer = if drill.has_restored { "Os dados voltaram" } else { "Falhou" };
         let detail = format!("Há {}. {}", format_duration(drill.ms_ago), source_of_drill(drill.is_of_backup));
@@ -252,14 +264,14 @@ impl ProtectionFacts {
         };
         let detail = if misses_goal { format!("{detail} Meta: {}.", format_duration(goal_ms)) } else { detail };
         let advice = "Passou da meta. Pergunte à TI qual foi a causa, e como evitá-la.";
-        report_line("Minutos sem gravar", answer, detail, misses_goal.then_some(advice))
+        report_line((DOWNTIME_LINE, "Minutos sem gravar"), answer, detail, misses_goal.then_some(advice))
     }
 
     fn computers_line(&self) -> Option<ReportLine> {
         if self.computers.is_empty() {
             return None;
         }
-        let topic = "Backup dos computadores";
+        let topic = (COMPUTERS_LINE, "Backup dos computadores");
         let all = count_with_noun(self.computers.len() as u64, "computador", "computadores");
         let faulty: Vec<&str> =
             self.computers.iter().filter(|one| !one.is_protected()).map(|one| one.name.as_str()).collect();
@@ -289,7 +301,8 @@ impl ProtectionFacts {
             true => ("Em dia", None),
         };
         let sentences = Vec::from_iter(ages.chain(self.left_out.iter().map(IncompleteImport::sentence)));
-        (!sentences.is_empty()).then(|| report_line("Importação periódica", answer, sentences.join(" "), advice))
+        (!sentences.is_empty())
+            .then(|| report_line((IMPORTS_LINE, "Importação periódica"), answer, sentences.join(" "), advice))
     }
 
     fn offline_backup_line(&self) -> ReportLine {
@@ -312,11 +325,12 @@ impl ProtectionFacts {
         let age = self.backed_up_ms_ago.map(format_duration);
         let answer = age.map_or("Nenhum".into(), |age| format!("Atualizado há {age}"));
         let detail = format!("Disco ou bucket, contra ransomware.{}{plugged}{folder}", tried.unwrap_or_default());
-        report_line("Backup fora da rede", answer, detail, advice)
+        report_line(("offline-backup", "Backup fora da rede"), answer, detail, advice)
     }
 
     fn copies_line(&self) -> ReportLine {
-        let (topic, advice) = ("Cópias (regra 3-2-1)", "Peça à TI para ver o que falta: plantao compliance 321");
+        let (topic, advice) =
+            ((COPIES_LINE, "Cópias (regra 3-2-1)"), "Peça à TI para ver o que falta: plantao compliance 321");
         let Some(CopyFacts { holds, is_simulated, nodes }) = &self.copies else {
             return report_line(topic, UNKNOWN_ANSWER, "", Some(advice));
         };

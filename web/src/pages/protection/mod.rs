@@ -21,24 +21,18 @@ use askama::Template;
 use computers::ComputerCard;
 use plantao_client::retry::RetryPolicy;
 use plantao_messages::claims::Claim;
-use plantao_messages::protection::format_duration;
+use plantao_messages::protection::{
+    CERTIFICATES_LINE, COMPUTERS_LINE, COPIES_LINE, DOWNTIME_LINE, IMPORTS_LINE, SIGN_INS_LINE, format_duration,
+};
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use std::time::Duration;
 
 /// The timeout is long, because the node asks every other node for its copies, and one may be silent.
 const PROOF_TIME_MAX: Duration = Duration::from_secs(40);
-/// The report line with this topic counts only the write outages that have ended.
-const WRITE_OUTAGE_TOPIC: &str = "Minutos sem gravar";
 /// The lines of the monthly report that no other part of the page shows.
-const CHECK_TOPICS: [&str; 6] = [
-    "Cópias (regra 3-2-1)",
-    WRITE_OUTAGE_TOPIC,
-    "Certificados",
-    "Backup dos computadores",
-    "Importação periódica",
-    "Entradas recusadas",
-];
+const CHECK_LINES: [&str; 6] =
+    [COPIES_LINE, DOWNTIME_LINE, CERTIFICATES_LINE, COMPUTERS_LINE, IMPORTS_LINE, SIGN_INS_LINE];
 
 #[derive(Template)]
 #[template(path = "protection.html")]
@@ -94,8 +88,7 @@ impl ProtectionPage<'_> {
     }
 
     fn checks(&self) -> Vec<&v1::ProtectionLine> {
-        let lines = self.report.lines.iter().filter(|line| CHECK_TOPICS.contains(&line.topic.as_str()));
-        lines.filter(|line| !(self.report.stopped && line.topic == WRITE_OUTAGE_TOPIC)).collect()
+        check_lines(self.report)
     }
 
     fn an_hour_ago(&self) -> i64 {
@@ -107,6 +100,16 @@ impl ProtectionPage<'_> {
         let may_act = |address: &str| address.starts_with("/ajuda") || self.req.can_decide_as(ClientRole::Manager);
         task.button.as_ref().filter(|(_, address)| may_act(address))
     }
+}
+
+/// Selects the lines under *Outras conferências*. The downtime counts only the outages that have ended, so an outage hides it.
+fn check_lines(report: &v1::GetProtectionResponse) -> Vec<&v1::ProtectionLine> {
+    let is_shown = |line: &&v1::ProtectionLine| match line.id.as_str() {
+        // A node of version 0.4.0 sends no ids, so any of its lines may be the downtime.
+        "" | DOWNTIME_LINE => !report.stopped,
+        id => CHECK_LINES.contains(&id),
+    };
+    report.lines.iter().filter(is_shown).collect()
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
@@ -151,4 +154,19 @@ fn unit_name<'a>(req: &'a StaffRequest, computer: &'a v1::Computer) -> &'a str {
 /// Formats the requester as `plantao audit list` does. A manager cannot look up the name in an operator's certificate.
 fn requester_name(handover: &v1::Handover) -> String {
     id_text(&handover.asked_by)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn checks_are_selected_by_id_and_not_by_heading() {
+        let shown = |ids: [&str; 3], stopped: bool| {
+            let lines = ids.map(|id| v1::ProtectionLine { id: id.into(), ..Default::default() }).into();
+            check_lines(&v1::GetProtectionResponse { lines, stopped, ..Default::default() }).len()
+        };
+        assert_eq!([false, true].map(|stopped| shown([COPIES_LINE, DOWNTIME_LINE, "drill"], stopped)), [2, 1]);
+        assert_eq!([false, true].map(|stopped| shown([""; 3], stopped)), [3, 0], "a node of 0.4.0");
+    }
 }

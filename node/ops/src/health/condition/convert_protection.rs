@@ -30,6 +30,7 @@ pub(super) fn protection_response(todo: &TodoList, report: &TodoReport) -> ApiRe
     let known_links = links::known_links(consensus, &consensus.status());
     let backups = BackupCopy::read_all(todo.requests.view(), now)?;
     let lines = facts.report_lines().into_iter().map(|line| v1::ProtectionLine {
+        id: line.id.to_owned(),
         topic: line.topic.to_owned(),
         answer: line.answer,
         detail: line.detail,

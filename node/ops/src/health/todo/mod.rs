@@ -188,6 +188,6 @@ impl TodoReport {
             "fails" => ("Não".to_owned(), detail, Some("A página Proteção mostra cada computador.")),
             _ => (UNKNOWN_ANSWER.to_owned(), detail, None),
         };
-        Some(ReportLine { topic: claim.title(Lang::PtBr), answer, detail, advice, items: Vec::new() })
+        Some(ReportLine { id: claim.name(), topic: claim.title(Lang::PtBr), answer, detail, advice, items: Vec::new() })
     }
 }
