@@ -12,6 +12,7 @@ pub mod clinical;
 mod cluster_clock;
 pub mod connect;
 pub mod country;
+pub mod election;
 pub mod error;
 pub mod images;
 pub mod operator_access;

@@ -10,6 +10,7 @@ use super::{
     unexpected_exit_error,
 };
 use futures_util::TryStreamExt;
+use plantao_client::election::ELECTION_TIME_MAX;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_import::Importer;
@@ -29,8 +30,6 @@ use std::time::{Duration, Instant};
 
 /// A killed node restarts after this long, so the visitor has time to look at the cluster without it.
 const RESTART_DELAY: Duration = Duration::from_secs(15);
-/// If the other nodes elect no leader within this time, the demo prints that there is none.
-const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
 /// The interval between checks that all nodes are running.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -1,9 +1,9 @@
 //! The state of the service for a unit's staff: the answer to "can we work?".
 
+use plantao_client::election::WRITABLE_WITHOUT_MAJORITY;
+use plantao_net::time::millis;
 use plantao_proto::public::v1::GetConditionResponse;
 
-/// A leaderless period this short is not an outage: an election takes about this long, and writes wait for it.
-const ELECTION_MS: u64 = 3_000;
 /// A node that is cut off for longer accepts no session, unless it takes provisional work.
 const DATA_AGE_MS_MAX: u64 = 12 * 3_600_000;
 
@@ -22,14 +22,15 @@ impl ServiceState {
     pub(crate) fn from_condition(node: &GetConditionResponse) -> Self {
         let age_ms = if node.confirmed { 0 } else { node.lasting_ms.max(node.data_age_ms) };
         let outbox = node.outbox.as_ref();
+        let is_writable = age_ms < millis(WRITABLE_WITHOUT_MAJORITY);
         match age_ms {
             _ if !node.unsealed || node.own_disk_fails => Self::Down,
             _ if node.own_disk_full && age_ms <= DATA_AGE_MS_MAX => Self::DisksFull,
             _ if outbox.is_some_and(|outbox| outbox.accepting) => Self::Provisional,
             _ if outbox.is_some_and(|outbox| outbox.signs_in || outbox.overdue) => Self::CutOff,
-            ..ELECTION_MS if node.disks_full => Self::DisksFull,
-            ..ELECTION_MS => Self::Works,
-            ELECTION_MS..=DATA_AGE_MS_MAX => Self::CutOff,
+            _ if is_writable && node.disks_full => Self::DisksFull,
+            _ if is_writable => Self::Works,
+            ..=DATA_AGE_MS_MAX => Self::CutOff,
             _ => Self::Down,
         }
     }

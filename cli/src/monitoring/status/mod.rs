@@ -32,6 +32,7 @@ use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
 use plantao_client::Cluster;
+use plantao_client::election::ELECTION_TIME_MAX;
 use plantao_messages::relay::lost_relay_advice;
 use plantao_messages::say;
 use plantao_net::config::NodePorts;
@@ -47,8 +48,6 @@ use std::time::Duration;
 
 /// A node counts as lost if the leader has not heard from it for this long: four maximum election timeouts of the slow timers.
 const SILENT_MS: u64 = 5_000;
-/// An election that takes longer than this is stuck.
-const ELECTION_MS_MAX: u64 = 15_000;
 /// The default refresh interval of `-W`.
 const WATCH_SECONDS: u64 = 2;
 const DAY_MS: i64 = 86_400_000;
@@ -280,7 +279,7 @@ impl ClusterStatus {
         self.leader.is_none()
             && self.failure_margin().is_some()
             && self.leadership.pause.is_none()
-            && self.leaderless_ms <= ELECTION_MS_MAX
+            && Duration::from_millis(self.leaderless_ms) < ELECTION_TIME_MAX
     }
 
     /// Whether a node answers the CLI, but does not hear the cluster's leader.

@@ -294,6 +294,21 @@ fn paused_leaderless_status_names_the_electable_node() {
 }
 
 #[test]
+fn status_stops_saying_electing_when_the_nodes_report_a_fault() {
+    let is_electing = |silent_ms: u64| {
+        let candidate = |id: u64| GetStatusResponse {
+            leader_id: 0,
+            leader_contact_ms: silent_ms,
+            uptime_ms: 60_000,
+            ..node_response(id, NodeRole::Candidate, 918_204)
+        };
+        let asked = probes(vec![Err("timed out"), Ok(candidate(2)), Ok(candidate(3))]);
+        ClusterStatus::merge(&asked).unwrap().is_electing()
+    };
+    assert_eq!([4_000, 6_000].map(is_electing), [true, false]);
+}
+
+#[test]
 fn merged_status_ignores_a_deposed_leader() {
     let mut node_probes = healthy_probes();
     let mut deposed = node_response(3, NodeRole::Leader, 918_000);

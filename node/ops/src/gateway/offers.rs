@@ -2,18 +2,17 @@
 
 use super::Gateway;
 use crate::signals::self_checks::{SelfCheck, SelfCheckFlags};
+use plantao_client::election::WRITABLE_WITHOUT_MAJORITY;
 use plantao_node_raft::consensus::RaftStatus;
 use std::time::{Duration, Instant};
 
-/// A unit without a majority still counts as writable for this long, because writes simply wait out an election.
-const ELECTION_TIME_MAX: Duration = Duration::from_secs(3);
 const SILENCE_MAX: Duration = Duration::from_secs(3);
 
 impl Gateway {
     pub(crate) fn own_gateway_self_checks(&self) -> SelfCheckFlags {
         let consensus = self.consensus();
         let condition = self.shared.parts.outages.availability();
-        let writes = (condition.is_confirmed || condition.lasting < ELECTION_TIME_MAX)
+        let writes = (condition.is_confirmed || condition.lasting < WRITABLE_WITHOUT_MAJORITY)
             && !self.requests().keyring().is_sealed()
             && consensus.disk_fault(consensus.node()).is_none();
         let web_app = self.web_app().unwrap_or_default();

@@ -10,6 +10,7 @@ use super::mail_sender::MailSender;
 use crate::health::claims::causes::CANNOT_RUN;
 use crate::health::claims::recent_outages::RecentOutages;
 use crate::signals::links;
+use plantao_client::election::ELECTION_TIME_MAX;
 use plantao_messages::notices::ProblemNotice;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::subtract_duration;
@@ -23,7 +24,6 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 const UNIT_DELAY: Duration = Duration::from_secs(15 * 60);
-const ELECTION_TIME_MAX: Duration = Duration::from_secs(3);
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
 pub(super) struct MinorityNotifier {

@@ -2,6 +2,7 @@
 
 use super::single_attempt::admin_calls;
 use crate::connect::{AdminNode, Cluster};
+use crate::election::ELECTION_TIME_MAX;
 use crate::error::Error;
 use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
@@ -14,8 +15,6 @@ use tonic::Status;
 /// A leadership transfer waits for a voter to catch up and for an election, which takes longer than an ordinary call.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// An election by the fallback timers takes about half of this time.
-const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
 const ELECTION_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Comparing states and reading random chunks from a slow disk take a while; progress comes more often than that.

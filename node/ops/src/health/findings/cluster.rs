@@ -5,6 +5,7 @@ use super::facts::{ClusterFacts, MemberFacts};
 use crate::health::claims::causes::{self, CROWDED_SITE, DISK_LOW, FEW_VOTERS, ONE_HUB, PAUSED};
 use crate::signals::finding::{Finding, Severity, Urgency, kinds};
 use crate::signals::links;
+use plantao_client::election::ELECTION_TIME_MAX;
 use plantao_messages::notices::ProblemNotice;
 use plantao_node_raft::consensus::{Link, Objection, Suspension};
 use plantao_node_raft::transport::RouteKind;
@@ -13,8 +14,6 @@ use plantao_text::text;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// An ordinary election, or a node's start, is over within this time.
-pub(crate) const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
 /// A link that fails in one direction for this long has not merely lost a call.
 const ONE_WAY_AFTER: Duration = Duration::from_secs(5);
 /// A clock offset is reported above half of the tolerated skew, or above this limit if that is less.
