@@ -193,12 +193,7 @@ impl SimCluster {
         let token = 'asked: loop {
             // Only the leader accepts a request to plan a replacement.
             for admin in operator.admin_nodes() {
-                let request = admin::PlanReplacementRequest {
-                    node_id,
-                    reason: reason.clone(),
-                    lifetime_ms: 0,
-                    allow_needed_relay: true,
-                };
+                let request = admin::PlanReplacementRequest { node_id, reason: reason.clone(), lifetime_ms: 0 };
                 if let Ok(answer) = admin.plan_replacement(request).await {
                     break 'asked answer.token;
                 }

@@ -31,16 +31,8 @@ pub(super) const OUTAGE_MAX: Duration = Duration::from_secs(30);
 
 /// Whether the server joins as an additional node or as a replacement.
 pub(super) enum JoinKind {
-    New {
-        keyed: bool,
-    },
-    Replacement {
-        old: Box<NodeStanding>,
-        reason: String,
-        verdicts: Object,
-        /// The cluster connects to the new server, which proves that the server can relay.
-        is_called: bool,
-    },
+    New { keyed: bool },
+    Replacement { old: Box<NodeStanding>, reason: String, verdicts: Object },
 }
 
 pub(super) struct NodeAdmission<'a> {
@@ -159,17 +151,13 @@ impl NodeAdmission<'_> {
                     v1::CreateJoinTokenRequest { keyed: *keyed, voter: next_node_gets_vote(members), lifetime_ms: 0 };
                 leader.create_join_token(request).await.map(|token| token.token)
             }
-            JoinKind::Replacement { old, reason, is_called, .. } => {
-                let request = v1::PlanReplacementRequest {
-                    node_id: old.node_id,
-                    reason: reason.clone(),
-                    lifetime_ms: 0,
-                    allow_needed_relay: *is_called,
-                };
+            JoinKind::Replacement { old, reason, .. } => {
+                let request =
+                    v1::PlanReplacementRequest { node_id: old.node_id, reason: reason.clone(), lifetime_ms: 0 };
                 leader.plan_replacement(request).await.map(|token| token.token)
             }
         };
-        token.map_err(Failure::from_membership_error)
+        token.map_err(Failure::from_admin_error)
     }
 
     /// Describes the node's certificate and, for a unit, that of its web app, each with the request for its key.

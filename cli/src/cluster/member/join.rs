@@ -96,9 +96,6 @@ pub(crate) struct ReinitArgs {
     hours: u64,
     #[arg(long, value_name = "NAME", help = "help-member-join-reinit-confirm")]
     confirm: Option<String>,
-    // `member reinit` keeps the server and its address, so a relay stays one.
-    #[arg(skip = true)]
-    is_same_server: bool,
 }
 
 /// Runs `member add`.
@@ -175,7 +172,7 @@ pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Resu
     let Some(new) = with else {
         // With `--call`, the new server joins only if the cluster can connect to it.
         if args.call.address().is_none() {
-            removal::preview_relay_check(session, old).await?;
+            removal::refuse_replacing_needed_relay(session, old).await?;
         } else {
             let is_silent =
                 |node: &&NodeStanding| node.member && node.node_id != old.node_id && !is_reachable(&members, node);
@@ -192,7 +189,7 @@ pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Resu
             let ca = args.ca.open_for_listing();
             let certificates = ReplacedCertificates::find(session, old, &members, ca.as_ref()).await?;
             let ReplaceArgs { old: node, reason, hours, confirm, .. } = args;
-            create_reinit_token(ReinitArgs { node, reason, hours, confirm, is_same_server: false }, session).await?;
+            create_reinit_token(ReinitArgs { node, reason, hours, confirm }, session).await?;
             certificates.revoke_or_advise(session).await
         };
     };
@@ -235,9 +232,7 @@ async fn replace_by_invitation(
     let locks = block_unlocking(session, old).await?;
     let replaced = async {
         let reason = args.reason.clone();
-        let is_called = args.call.address().is_some();
-        let place =
-            JoinKind::Replacement { old: Box::new(old.clone()), reason, verdicts: locks.json_head(), is_called };
+        let place = JoinKind::Replacement { old: Box::new(old.clone()), reason, verdicts: locks.json_head() };
         let admission = NodeAdmission { session, ca: &ca, name, join_kind: place, country };
         let joined = invite::run(&admission, &args.call, Duration::from_hours(args.hours)).await;
         locks.undo_if_removal_failed(session, joined).await?;
@@ -292,18 +287,13 @@ async fn replace_by_request_file(
         let has_revoked = finish_replacement(new.unwrap_or(old), members, ca, session).await?;
         return session.report_change(report, has_changed || has_revoked).map(|()| Exit::Done);
     }
-    removal::preview_relay_check(session, old).await?;
+    removal::refuse_replacing_needed_relay(session, old).await?;
     warn_of_outbox(session, members, old);
     let is_immediate = false;
     removal::print_files_at_risk(session, old, is_immediate).await?;
     let certificates = ReplacedCertificates::find(session, old, members, Some(ca)).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
-    let place = JoinKind::Replacement {
-        old: Box::new(old.clone()),
-        reason: args.reason,
-        verdicts: Object::default(),
-        is_called: false,
-    };
+    let place = JoinKind::Replacement { old: Box::new(old.clone()), reason: args.reason, verdicts: Object::default() };
     let (report, has_changed) =
         request_file::run(&NodeAdmission { session, ca, name, join_kind: place, country }, files, lifetime).await?;
     session.report_change(report, has_changed)?;
@@ -412,14 +402,9 @@ pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> 
     removal::print_files_at_risk(session, node, is_immediate).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &node.name, &label)?;
     let lifetime_ms = args.hours.saturating_mul(HOUR_MS);
-    let request = PlanReplacementRequest {
-        node_id: node.node_id,
-        reason: args.reason,
-        lifetime_ms,
-        allow_needed_relay: args.is_same_server,
-    };
+    let request = PlanReplacementRequest { node_id: node.node_id, reason: args.reason, lifetime_ms };
     let locks = block_unlocking(session, node).await?;
-    let planned = leader.plan_replacement(request).await.map_err(Failure::from_membership_error);
+    let planned = leader.plan_replacement(request).await.map_err(Failure::from_admin_error);
     let planned = locks.undo_if_removal_failed(session, planned).await?;
     let report = token_report(session, &planned.token, planned.not_after_ms, &members);
     session.out.print_report(&locks.add_to_report(session, report))?;

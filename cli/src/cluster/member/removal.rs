@@ -116,8 +116,8 @@ pub(super) async fn find_leaving_certificates(
 }
 
 /// Asks the leader whether others need `node` as their relay, before anybody prepares a server to replace it. The dry run's other
-/// refusals do not apply to a replacement. The leader checks the relay again when it plans the replacement.
-pub(super) async fn preview_relay_check(session: &Session, node: &NodeStanding) -> Result<()> {
+/// refusals do not apply to a replacement.
+pub(super) async fn refuse_replacing_needed_relay(session: &Session, node: &NodeStanding) -> Result<()> {
     let cluster = session.admin_cluster()?;
     let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     let trial = ChangeMembersRequest {

@@ -73,11 +73,6 @@ impl rpc::admin::MembersService for MembersServices {
         let now = self.requests.clock().now();
         let new = convert::new_replacement_token(request.get_ref(), now, &*self.entropy)?;
         let keyed = convert::has_root_key(&**self.requests.state(), request.get_ref().node_id)?;
-        if !request.get_ref().allow_needed_relay {
-            self.members
-                .check_no_needed_relay_leaves(&[request.get_ref().node_id].into())
-                .map_err(|refusal| convert::to_status(&refusal))?;
-        }
         let written = self.requests.propose_once(actor, new.command).await?;
         convert::layout_version_and_changed(&written)?;
         Ok(v1::PlanReplacementResponse { token: new.token, not_after_ms: new.not_after_ms, keyed })

@@ -167,8 +167,8 @@ impl MembershipReconciler {
         Ok((command, ChangeForecast { version: layout.version, verdict, answering }))
     }
 
-    /// Refuses to remove or replace the `leaving` nodes if others need one of them as their relay.
-    pub(crate) fn check_no_needed_relay_leaves(&self, leaving: &BTreeSet<u64>) -> Result<(), MembershipRefusal> {
+    /// Refuses to remove the `leaving` nodes if others need one of them as their relay.
+    fn check_no_needed_relay_leaves(&self, leaving: &BTreeSet<u64>) -> Result<(), MembershipRefusal> {
         let status = self.leader_status()?;
         let consensus = self.requests.consensus();
         let topology = links::topology(consensus, &status, &links::known_links(consensus, &status));

@@ -150,7 +150,7 @@ pub(super) fn check_membership_change(
     Ok(MembershipChangeEffect { crowded_site, voters, awaited_files })
 }
 
-/// Refuses an order to remove or replace the `leaving` nodes if others reach each other only through one of them, because no
+/// Refuses an order to remove the `leaving` nodes if others reach each other only through one of them, because no
 /// command would work afterwards. `status` must be the leader's.
 ///
 /// A node that does not respond may always leave: it is dead or stolen, or a temporary relay answers for it. So may a node whose
