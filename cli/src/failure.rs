@@ -41,7 +41,7 @@ pub(crate) enum Failure {
         code: u32,
         why: String,
         /// The cluster's advice.
-        help: Option<String>,
+        help: Option<Text>,
     },
     /// The object that the command would create exists, with other values.
     ExistsWithOtherValues { why: String, remedy: String },
@@ -403,7 +403,7 @@ impl Failure {
     pub(crate) fn from_leadership_error(error: Error) -> Self {
         match error {
             Error::Unavailable(answer) if let Some(code) = answer.code => {
-                Self::Refused { code, why: format!("{}: {}", answer.endpoint, answer.text), help: answer.help }
+                Self::Refused { code, why: format!("{}: {}", answer.endpoint, answer.text), help: answer.help_text }
             }
             error => error.into(),
         }

@@ -2,8 +2,8 @@
 //! `docs/reference/errors.md`.
 
 use crate::public::v1;
-use plantao_text::Text;
 use plantao_text::code::client_remedy;
+use plantao_text::{Phrase, Text};
 use prost::Message as _;
 use std::fmt::Display;
 use tonic::metadata::MetadataValue;
@@ -71,6 +71,11 @@ pub fn metadata_text(status: &Status, key: &str) -> Option<v1::Text> {
     decode_text(&status.metadata().get_bin(key)?.to_bytes().ok()?)
 }
 
+/// The message of a status, for a reader of any language.
+pub fn message_text(status: &Status) -> Text {
+    received_text(metadata_text(status, TEXT_KEY).as_ref(), status.message())
+}
+
 /// Encodes the ids and values of a text. Returns `None` for a text that is the same in every language.
 pub fn encode_text(text: &Text) -> Option<Vec<u8>> {
     (!matches!(text, Text::Literal(_))).then(|| v1::Text::from(text).encode_to_vec())
@@ -85,6 +90,17 @@ impl crate::admin::v1::Drill {
     /// Returns why the drill failed or stopped, for a reader of any language.
     pub fn failure_text(&self) -> Text {
         received_text(self.finding_text.as_ref(), &self.finding)
+    }
+}
+
+impl v1::Upload {
+    /// Returns what the upload waits for, while `FinishUpload` does not acknowledge it.
+    pub const fn waiting_reason(&self) -> Phrase {
+        match self.waiting_for_off_site {
+            _ if self.next_sequence < self.chunk_count => Phrase("request-waits-for-chunks"),
+            true => Phrase("request-waits-for-off-site"),
+            false => Phrase("request-waits-for-second-site"),
+        }
     }
 }
 

@@ -43,7 +43,7 @@ impl FailureMessage {
             Failure::Rejected(refusal) => {
                 if codes::find_code(refusal.code).is_none() {
                     (what, now) = (refusal.message.clone(), refusal.help.clone());
-                } else if lang == Lang::En || !matches!(refusal.text, Text::Literal(_)) {
+                } else if is_available_in(lang, &refusal.text) {
                     what = lang.say(&refusal.text);
                 }
                 why = refusal_details(refusal, lang, subject);
@@ -63,8 +63,8 @@ impl FailureMessage {
             }
             Failure::Refused { why: clause, help, .. } => {
                 why = Some(clause.clone());
-                if let Some(help) = help.clone().filter(|_| lang == Lang::En) {
-                    now = help;
+                if let Some(help) = help.as_ref().filter(|help| is_available_in(lang, help)) {
+                    now = lang.say(help);
                 }
             }
             Failure::ExistsWithOtherValues { why: text, remedy } => (why, now) = (Some(text.clone()), remedy.clone()),
@@ -153,6 +153,11 @@ impl FailureMessage {
     }
 }
 
+/// Whether a node's text can be shown in `lang`. A node of 0.4.0 sends only English.
+fn is_available_in(lang: Lang, text: &Text) -> bool {
+    lang == Lang::En || !matches!(text, Text::Literal(_))
+}
+
 /// Describes the details of a refusal, such as who holds the slot or which version is current.
 fn refusal_details(refusal: &Refusal, lang: Lang, subject: &RefusalSubject) -> Option<String> {
     let named = |id: Id| subject.name.clone().unwrap_or_else(|| id.to_string());
@@ -178,4 +183,22 @@ fn refusal_details(refusal: &Refusal, lang: Lang, subject: &RefusalSubject) -> O
         return Some(format!("{}: {version}", lang.localize(Phrase("version"))));
     }
     refusal.existing_patient.map(|id| format!("{}: {}", lang.localize(Phrase("patient")), named(id)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_text::code;
+
+    #[test]
+    fn refusal_shows_the_nodes_remedy_in_each_language_that_the_node_gives() {
+        let remedy = |help, lang| {
+            let failure = Failure::Refused { code: code::NO_CANDIDATE, why: String::new(), help: Some(help) };
+            FailureMessage::new(&failure, lang, &RefusalSubject::default()).now
+        };
+        assert_eq!(remedy(text!("cli-add-flag", flag = "--yes"), Lang::PtBr), "acrescente --yes");
+        let only_english = || Text::Literal("add --yes".to_owned());
+        assert_eq!(remedy(only_english(), Lang::En), "add --yes");
+        assert_eq!(remedy(only_english(), Lang::PtBr), Lang::PtBr.localize(code::remedy(code::NO_CANDIDATE)));
+    }
 }

@@ -17,7 +17,7 @@ use plantao_net::transport::{
 };
 use plantao_proto::public::v1;
 use plantao_proto::{imports, provisional};
-use plantao_text::text;
+use plantao_text::{Phrase, text};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -386,7 +386,7 @@ impl Cluster {
     pub(crate) fn admin_plane(&self) -> Result<Self, Error> {
         let endpoints: Vec<Endpoint> = self.shared.admin.iter().map(|node| node.endpoint.clone()).collect();
         if endpoints.is_empty() {
-            return Err(Error::Protocol("the context has no admin endpoint"));
+            return Err(Error::Protocol(Phrase("client-context-no-admin-endpoint").local()));
         }
         let shared = ClusterState {
             endpoints,

@@ -369,10 +369,9 @@ impl<'a> OutcomeLedger<'a> {
             ItemError::ConflictsWith(fault, other) => Issue { other: Some(other), ..from_fault(fault) },
             ItemError::LostColumns(titles) => Issue { column: Some(titles), ..from_fault(Fault::LostColumn) },
             ItemError::Call(error) => Issue::from_call_error(file, line, &error),
-            ItemError::Put(error) => Issue {
-                code: error.code(),
-                ..Issue::new(file, line, IssueKind::Failed, error.to_string(), error.help())
-            },
+            ItemError::Put(error) => {
+                Issue { code: error.code(), ..Issue::new(file, line, IssueKind::Failed, &error, error.advice()) }
+            }
             ItemError::Different(fields) => {
                 let why = "the cluster has other content under this id; nothing was replaced";
                 let help = "compare the two; if the source is right, import with --update";

@@ -55,6 +55,13 @@ request-too-easy-to-guess = is too easy to guess
 request-not-one-authenticator-shows-now = is not the one that the authenticator shows now; check the phone's clock, or scan the picture again
 request-no-leader-answers = no leader answers, so a linearizable read is not possible
 request-node-lags-behind-leader = this node lags behind the leader
+request-time-limit-and-clocks = { $rejection }: its time limit is { $limit }, and the clocks of this cluster say { $now }
+request-too-many-watches = a node serves { $all } watches, and { $per_caller } of them to one caller
+request-close-watches = close the watches that you no longer read, or watch at another node
+request-journal-not-kept = the read audit journal cannot be kept
+request-journal-not-opened = the read audit journal cannot be opened
+request-journal-damaged = the read audit journal is damaged at entry { $sequence }
+request-journal-no-thread = the thread that writes the journal does not start
 request-too-large-for-one-log = too large for one log entry
 request-no-leader-accepts-writes = no leader accepts writes at the moment
 request-too-large-for-one-log-entry = are too large for one log entry: send two batches
@@ -62,6 +69,9 @@ request-file-not-complete-erasure-list = this file is not a complete erasure lis
 request-reverses-at-most-10-000 = reverses at most 10,000 bookings: narrow the dates
 request-too-many-changes-after-choose-one = has too many changes after it: choose one patient or a later time
 request-no-such-drill = no drill with this number has ended
+request-waits-for-chunks = waiting for the remaining chunks: send them with Upload
+request-waits-for-off-site = waiting for off-site
+request-waits-for-second-site = waiting for a second site
 request-recovery-key-of-archive =
     recovery key { $number }{ HAS($made) ->
         [yes] , made at { TIME($made) }

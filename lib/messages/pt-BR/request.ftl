@@ -55,6 +55,13 @@ request-too-easy-to-guess = é fácil demais de adivinhar
 request-not-one-authenticator-shows-now = não é o que o aplicativo mostra agora; confira se o relógio do celular está na hora certa, ou leia a imagem de novo
 request-no-leader-answers = nenhum líder responde, e a consulta precisa de um
 request-node-lags-behind-leader = este nó está atrasado em relação ao líder
+request-time-limit-and-clocks = { $rejection }: o prazo do pedido é { TIME($limit) }, e os relógios deste cluster marcam { TIME($now) }
+request-too-many-watches = um nó atende { $all } acompanhamentos, e no máximo { $per_caller } de um mesmo cliente
+request-close-watches = encerre os acompanhamentos que você não lê mais ou use outro nó
+request-journal-not-kept = não é possível manter o registro local de leituras
+request-journal-not-opened = não é possível abrir o registro local de leituras
+request-journal-damaged = o registro local de leituras está danificado na entrada { $sequence }
+request-journal-no-thread = não foi possível iniciar a thread que grava o registro local de leituras
 request-too-large-for-one-log = é grande demais
 request-no-leader-accepts-writes = nenhum líder aceita gravações neste momento
 request-too-large-for-one-log-entry = não cabem em uma entrada do log: envie dois lotes
@@ -62,6 +69,9 @@ request-file-not-complete-erasure-list = este arquivo não é uma lista de elimi
 request-reverses-at-most-10-000 = desfaz no máximo 10.000 agendamentos: reduza o período
 request-too-many-changes-after-choose-one = tem alterações demais depois dele: escolha um paciente ou um horário posterior
 request-no-such-drill = nenhum simulado com este número terminou
+request-waits-for-chunks = aguardando os blocos que faltam: envie-os com Upload
+request-waits-for-off-site = aguardando o nó externo
+request-waits-for-second-site = aguardando um segundo local
 request-recovery-key-of-archive =
     a chave { $number }{ HAS($made) ->
         [yes] , de { TIME($made) }

@@ -22,7 +22,7 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::wal::watermark::Watermark;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinResponse};
-use plantao_proto::refusal::{TEXT_KEY, metadata_text, received_text};
+use plantao_proto::refusal::message_text;
 use plantao_text::{Phrase, Text, error_text, text};
 use std::sync::Arc;
 use std::time::Duration;
@@ -158,7 +158,7 @@ pub struct JoinedNode {
 /// Returns why a call failed: the innermost transport error, or else the member's response.
 pub(super) fn failure_reason(status: &tonic::Status) -> Text {
     let cause = std::iter::successors(std::error::Error::source(status), |&error| error.source()).last();
-    cause.map_or_else(|| received_text(metadata_text(status, TEXT_KEY).as_ref(), status.message()), error_text)
+    cause.map_or_else(|| message_text(status), error_text)
 }
 
 /// Writes the files of a node that has received its id. The identity file is written last.

@@ -53,6 +53,8 @@ async fn backup_account_needs_approval_is_isolated_and_ends_at_key_rotation() {
     fixture.assert_response(&computer, &format!("--range 1048570-2097155 --output part {pack}"), 206, "");
     fixture.clinic.run_expecting(0, "tail -c +1048571 pack | head -c 1048586 | cmp - part");
     fixture.assert_response(&other_computer, "--request POST failed", 507, "PLT-1905");
+    let in_portuguese = "--header Accept-Language:pt-BR --request DELETE ";
+    fixture.assert_response(&computer, in_portuguese, 403, "não pode apagar o próprio repositório");
     assert!(fixture.state_of(&other_computer).await.failed_at_ms > 0);
 
     confirm_recovery_key(world, propose_rotation(world).await).await;

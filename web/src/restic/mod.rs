@@ -25,7 +25,9 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::any;
 use plantao_client::Cluster;
+use plantao_messages::Lang;
 use plantao_proto::public::v1;
+use plantao_text::Phrase;
 use refusal::ResticError;
 use request::RepositoryTarget;
 use std::sync::Arc;
@@ -49,20 +51,27 @@ struct Repository {
 async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
     let peer = request.extensions().get::<ConnectionPeer>().copied();
     let headers = request.headers().clone();
+    let lang = requested_language(&headers);
     let mut response = match peer {
         Some(peer) if app.restic_attempts.has_attempt_left(peer, &headers, Instant::now()) => {
-            let response = handle_request(&app, request).await.unwrap_or_else(ResticError::into_response);
+            let response = handle_request(&app, request).await.unwrap_or_else(|error| error.into_response(lang));
             if response.status() == StatusCode::UNAUTHORIZED {
                 drop(app.restic_attempts.count_attempt(peer, &headers, Instant::now()));
             }
             response
         }
-        _ => ResticError::TOO_MANY_ATTEMPTS.into_response(),
+        _ => ResticError::TOO_MANY_ATTEMPTS.into_response(lang),
     };
     for (name, value) in [("cache-control", "no-store"), ("x-content-type-options", "nosniff")] {
         response.headers_mut().insert(name, HeaderValue::from_static(value));
     }
     response
+}
+
+/// The backup scripts ask for their own language. restic asks for none.
+fn requested_language(headers: &HeaderMap) -> Lang {
+    let is_portuguese = headers.get("accept-language").is_some_and(|wanted| wanted.as_bytes().starts_with(b"pt"));
+    if is_portuguese { Lang::PtBr } else { Lang::En }
 }
 
 async fn handle_request(app: &App, request: Request) -> Result<Response, ResticError> {
@@ -111,13 +120,7 @@ impl Repository {
         self.node.report_failed_backup(v1::ReportFailedBackupRequest { access: Some(self.access.clone()) }).await?;
         let pack = v1::RepositoryFile { kind: v1::RepositoryFileKind::Pack.into(), name: vec![0; 32].into() };
         self.request_upload_admission(pack, PACK_BYTES).await?;
-        let is_portuguese = headers.get("accept-language").is_some_and(|wanted| wanted.as_bytes().starts_with(b"pt"));
-        let noted = if is_portuguese {
-            "O Plantão anotou a falha do backup.\n"
-        } else {
-            "Plantão noted the failed backup.\n"
-        };
-        Ok(noted.into_response())
+        Ok((requested_language(headers).say(Phrase("computer-restic-failure-noted")) + "\n").into_response())
     }
 
     async fn report_complete_backup(&self, snapshot: Vec<u8>) -> Result<(), ResticError> {

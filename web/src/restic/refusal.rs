@@ -3,48 +3,38 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use plantao_client::Error;
-use plantao_text::code;
+use plantao_messages::Lang;
+use plantao_text::{Phrase, Text, code};
 use std::borrow::Cow;
 
 /// From 0.18.1 on, restic gives up at once on 401, 403, 404, 416 and 507, and retries after any other status.
 pub(super) struct ResticError {
     status: StatusCode,
-    text: Cow<'static, str>,
+    text: Text,
 }
 
 impl ResticError {
-    pub(super) const NO_SUCH_PATH: Self = Self::new(
-        StatusCode::NOT_FOUND,
-        "a restic repository has no such path; use the address that `plantao computer add` printed",
-    );
+    pub(super) const NO_SUCH_PATH: Self = Self::new(StatusCode::NOT_FOUND, Phrase("computer-restic-no-such-path"));
     /// The response names no authentication scheme, so that no browser offers to remember the password.
-    pub(super) const NO_LOGIN: Self = Self::new(
-        StatusCode::UNAUTHORIZED,
-        "the request has no user and password; use the address that `plantao computer add` printed",
-    );
+    pub(super) const NO_LOGIN: Self = Self::new(StatusCode::UNAUTHORIZED, Phrase("computer-restic-no-login"));
     pub(super) const OTHER_METHOD: Self =
-        Self::new(StatusCode::METHOD_NOT_ALLOWED, "restic's protocol has no such method for this path");
-    pub(super) const WHOLE_REPOSITORY: Self = Self::new(
-        StatusCode::FORBIDDEN,
-        "a computer cannot delete its repository; an operator uses `plantao computer remove`",
-    );
-    pub(super) const NO_LENGTH: Self =
-        Self::new(StatusCode::LENGTH_REQUIRED, "the request does not say its length; send Content-Length");
-    pub(super) const BROKEN_BODY: Self =
-        Self::new(StatusCode::BAD_REQUEST, "the file did not arrive whole and in time; send it again");
+        Self::new(StatusCode::METHOD_NOT_ALLOWED, Phrase("computer-restic-other-method"));
+    pub(super) const WHOLE_REPOSITORY: Self =
+        Self::new(StatusCode::FORBIDDEN, Phrase("computer-restic-whole-repository"));
+    pub(super) const NO_LENGTH: Self = Self::new(StatusCode::LENGTH_REQUIRED, Phrase("computer-restic-no-length"));
+    pub(super) const BROKEN_BODY: Self = Self::new(StatusCode::BAD_REQUEST, Phrase("computer-restic-broken-body"));
     pub(super) const PAST_THE_END: Self =
-        Self::new(StatusCode::RANGE_NOT_SATISFIABLE, "the range begins after the end of the file");
-    pub(super) const BUSY: Self =
-        Self::new(StatusCode::SERVICE_UNAVAILABLE, "too many backups are running in this unit; send it again");
+        Self::new(StatusCode::RANGE_NOT_SATISFIABLE, Phrase("computer-restic-past-the-end"));
+    pub(super) const BUSY: Self = Self::new(StatusCode::SERVICE_UNAVAILABLE, Phrase("computer-restic-busy"));
     pub(super) const TOO_MANY_ATTEMPTS: Self =
-        Self::new(StatusCode::TOO_MANY_REQUESTS, "too many wrong passwords came from this address; wait a minute");
+        Self::new(StatusCode::TOO_MANY_REQUESTS, Phrase("computer-restic-too-many-attempts"));
 
-    const fn new(status: StatusCode, text: &'static str) -> Self {
-        Self { status, text: Cow::Borrowed(text) }
+    const fn new(status: StatusCode, phrase: Phrase) -> Self {
+        Self { status, text: Text::Message { id: Cow::Borrowed(phrase.0), values: Vec::new() } }
     }
 
-    pub(super) fn into_response(self) -> Response {
-        (self.status, format!("{}\n", self.text)).into_response()
+    pub(super) fn into_response(self, lang: Lang) -> Response {
+        (self.status, lang.say(self.text) + "\n").into_response()
     }
 }
 
@@ -67,10 +57,10 @@ impl From<Error> for ResticError {
             _ => StatusCode::SERVICE_UNAVAILABLE,
         };
         let reason = match &error {
-            Error::Invalid(answer) | Error::Denied(answer) | Error::NotFound(answer) => answer.message.clone(),
-            _ => "the node of this unit cannot serve backups at the moment".to_owned(),
+            Error::Invalid(answer) | Error::Denied(answer) | Error::NotFound(answer) => answer.text.clone(),
+            _ => Phrase("computer-restic-node-unavailable").into(),
         };
         let code = error.code().map(|code| format!("PLT-{code}: ")).unwrap_or_default();
-        Self { status, text: format!("{code}{reason}; {}", error.help()).into() }
+        Self { status, text: Text::from_display(&format_args!("{code}{reason}; {}", error.advice())) }
     }
 }

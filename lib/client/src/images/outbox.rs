@@ -19,6 +19,7 @@ use futures_util::future::BoxFuture;
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::keep_file_response::Step;
+use plantao_text::Phrase;
 use std::time::Duration;
 
 const ASK_EVERY: Duration = Duration::from_secs(2);
@@ -84,7 +85,7 @@ impl Cluster {
                 return Ok(kept);
             }
         }
-        Err(PutError::Waiting { message: "the link of the unit keeps failing and coming back".to_owned() })
+        Err(PutError::Waiting { message: Phrase("client-upload-link-unstable").to_string() })
     }
 
     async fn accepts_outbox_files(&self, file: &v1::BeginUploadRequest) -> Result<bool, Error> {

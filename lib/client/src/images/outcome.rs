@@ -3,7 +3,7 @@
 use super::IMAGE_BYTES_MAX;
 use super::source::SourceError;
 use crate::error::Error;
-use plantao_text::{Phrase, code, text};
+use plantao_text::{Phrase, Text, code, text};
 use std::time::Duration;
 
 /// The options of an upload.
@@ -104,16 +104,29 @@ impl PutError {
 
     /// Returns advice on what to do next.
     pub fn help(&self) -> &str {
-        match self {
-            Self::Empty => "copy or export the file again",
-            Self::CutShort => Phrase("client-copy-or-export-file-again").local(),
-            Self::TooLarge { .. } => "split the study, or export it with another encoding",
-            Self::UnknownType => Phrase("client-convert-to-jpeg-or-png").local(),
-            Self::Source(SourceError::Read(_)) => "check the file and its permissions",
-            Self::Source(SourceError::Changed) => "wait until nothing writes the file any more, and send it again",
-            Self::OtherDigest => "copy or export the file again: it does not match the given SHA-256",
-            Self::Waiting { .. } => Phrase("client-send-again").local(),
-            Self::Call(error) => error.help(),
+        match self.own_advice() {
+            Ok(phrase) => phrase.local(),
+            Err(call) => call.help(),
         }
+    }
+
+    /// Returns the translatable form of [`Self::help`].
+    pub fn advice(&self) -> Text {
+        self.own_advice().map_or_else(Error::advice, Text::from)
+    }
+
+    /// Returns the advice, or else the failed call, whose advice applies.
+    fn own_advice(&self) -> Result<Phrase, &Error> {
+        Ok(match self {
+            Self::Empty => Phrase("client-copy-empty-file-again"),
+            Self::CutShort => Phrase("client-copy-or-export-file-again"),
+            Self::TooLarge { .. } => Phrase("client-split-study"),
+            Self::UnknownType => Phrase("client-convert-to-jpeg-or-png"),
+            Self::Source(SourceError::Read(_)) => Phrase("client-check-file"),
+            Self::Source(SourceError::Changed) => Phrase("client-wait-until-file-is-written"),
+            Self::OtherDigest => Phrase("client-copy-file-with-other-digest-again"),
+            Self::Waiting { .. } => Phrase("client-send-again"),
+            Self::Call(error) => return Err(error),
+        })
     }
 }

@@ -85,7 +85,9 @@ impl Cluster {
                     Ok(Ok(Some(message))) => message,
                     Ok(Ok(None)) => break None,
                     Ok(Err(status)) => break Some(status),
-                    Err(_) => break Some(Status::deadline_exceeded("the download has stalled")),
+                    Err(_) => {
+                        break Some(localized_status(tonic::Code::DeadlineExceeded, Phrase("client-download-stalled")));
+                    }
                 };
                 match message.part {
                     Some(Piece::Header(header)) => {
@@ -100,18 +102,19 @@ impl Cluster {
                     None => {}
                 }
             };
-            let header = first.as_ref().ok_or(Error::Protocol("an image without a header"))?;
+            let header = first.as_ref().ok_or(Error::Protocol(Phrase("client-image-without-header").local()))?;
             if received_bytes >= header.length {
                 break;
             }
-            let status = broken.unwrap_or_else(|| Status::data_loss("the stream ended early"));
+            let status =
+                broken.unwrap_or_else(|| localized_status(tonic::Code::DataLoss, Phrase("client-stream-ended-early")));
             if Error::is_final_code(status.code()) || moved_at.elapsed() > STALL_TIME_MAX {
                 return Err(Error::from_stream_status(&status, self.endpoint(at).address()).into());
             }
             self.fail_over(at);
             tokio::time::sleep(RETRY_PAUSE).await;
         }
-        let header = first.ok_or(Error::Protocol("an image without a header"))?;
+        let header = first.ok_or(Error::Protocol(Phrase("client-image-without-header").local()))?;
         let original = request.variant() != v1::ImageVariant::Thumbnail;
         let is_whole = original && header.offset == 0 && header.length == header.bytes;
         let found: [u8; 32] = sha256.finalize().into();

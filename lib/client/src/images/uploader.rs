@@ -26,7 +26,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::finish_upload_response::Result as Finish;
 use plantao_proto::public::v1::put_image_request::Part;
 use plantao_proto::refusal::localized_status;
-use plantao_text::{Phrase, code};
+use plantao_text::{Phrase, Text, code};
 use std::future::Future;
 use std::pin::pin;
 use std::time::{Duration, Instant};
@@ -184,11 +184,13 @@ impl<'a> Uploader<'a> {
                 self.switch_to_next_upload_id()?;
                 return Ok(false);
             }
-            v1::UploadState::Unspecified => return Err(Error::Protocol("an upload in an unknown state").into()),
+            v1::UploadState::Unspecified => {
+                return Err(Error::Protocol(Phrase("client-upload-unknown-state").local()).into());
+            }
         }
         let count = self.source.chunk_count();
         if upload.next_sequence > count || u64::from(upload.chunk_bytes) != CHUNK_BYTES {
-            return Err(Error::Protocol("an upload with a different chunk size").into());
+            return Err(Error::Protocol(Phrase("client-upload-other-chunk-size").local()).into());
         }
         if upload.next_sequence > self.next_chunk {
             (self.last_progress, self.last_error) = (Instant::now(), None);
@@ -196,7 +198,7 @@ impl<'a> Uploader<'a> {
         if upload.next_sequence < self.next_chunk {
             self.losses += 1;
             if self.losses > LOSSES_MAX {
-                return Err(Error::Protocol("an upload that keeps losing data").into());
+                return Err(Error::Protocol(Phrase("client-upload-loses-data").local()).into());
             }
         }
         self.next_chunk = upload.next_sequence;
@@ -206,7 +208,7 @@ impl<'a> Uploader<'a> {
     fn switch_to_next_upload_id(&mut self) -> Result<(), PutError> {
         self.closed_uploads += 1;
         if self.closed_uploads > CLOSED_MAX {
-            return Err(Error::Protocol("an image whose uploads were all closed").into());
+            return Err(Error::Protocol(Phrase("client-upload-all-closed").local()).into());
         }
         self.upload = next_upload_id(self.file.first_upload, self.closed_uploads);
         self.next_chunk = 0;
@@ -294,7 +296,7 @@ impl<'a> Uploader<'a> {
 
     /// Returns the error of an upload that has made no progress for too long.
     fn stall_error(&mut self) -> Error {
-        self.last_error.take().map_or(Error::Protocol("an upload that makes no progress"), Error::Unavailable)
+        self.last_error.take().map_or(Error::Protocol(Phrase("client-upload-no-progress").local()), Error::Unavailable)
     }
 
     /// Turns the final error into an *unknown* outcome if an earlier finish request may have been applied. A node's definite
@@ -527,7 +529,7 @@ impl<'a> Uploader<'a> {
                         let refusal = crate::error::Refusal::from_wire(rejection, 0, self.upload);
                         return Err(Error::Refused(Box::new(refusal)).into());
                     }
-                    None => return Err(Error::Protocol("an acknowledgement of an unknown kind").into()),
+                    None => return Err(Error::Protocol(Phrase("client-upload-unknown-acknowledgement").local()).into()),
                 },
                 Ok(Err(status)) => status,
                 Err(_) => localized_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")),
@@ -542,9 +544,11 @@ impl<'a> Uploader<'a> {
     }
 
     async fn wait_for_second_site(&mut self, waiting: v1::ImageWaiting) -> Result<(), PutError> {
-        self.progress_sender.on_progress(UploadProgress::Waiting { message: waiting.message.clone() }).await;
+        let reason = waiting.upload.unwrap_or_default().waiting_reason();
+        let message = Text::Received { text: Box::new(reason.into()), english: waiting.message }.to_string();
+        self.progress_sender.on_progress(UploadProgress::Waiting { message: message.clone() }).await;
         if self.last_progress.elapsed() > self.options.stall_timeout {
-            return Err(PutError::Waiting { message: waiting.message });
+            return Err(PutError::Waiting { message });
         }
         let pause = Duration::from_millis(waiting.retry_after_ms.into()).clamp(WAIT_MIN, WAIT_MAX);
         tokio::time::sleep(pause).await;
@@ -556,7 +560,7 @@ impl<'a> Uploader<'a> {
         parse_outcome(committed.outcome.clone(), self.upload, 1)?;
         let image = committed.image.as_ref().ok_or(Error::Protocol(Phrase("client-image-missing").local()))?;
         if image.id != self.file.id.as_bytes().as_slice() {
-            return Err(Error::Protocol("the acknowledgement of another image").into());
+            return Err(Error::Protocol(Phrase("client-upload-other-image").local()).into());
         }
         Ok(committed)
     }

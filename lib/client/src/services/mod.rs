@@ -263,7 +263,7 @@ pub(crate) fn parse_outcome(
 ) -> Result<WriteConfirmation, Error> {
     let outcome = outcome.ok_or(Error::Protocol(Phrase("client-outcome-missing").local()))?;
     let index = outcome.index;
-    match outcome.outcome.ok_or(Error::Protocol("an outcome of an unknown kind"))? {
+    match outcome.outcome.ok_or(Error::Protocol(Phrase("client-outcome-unknown-kind").local()))? {
         v1::write_outcome::Outcome::Confirmed(confirmed) => Ok(WriteConfirmation {
             version: confirmed.version,
             changed: confirmed.changed,
@@ -287,7 +287,8 @@ pub(crate) fn parse_outcome(
             unit_is_silent: false,
         }),
         v1::write_outcome::Outcome::Conflict(conflict) => {
-            let resource = conflict.resource.ok_or(Error::Protocol("a conflict without a resource"))?;
+            let resource =
+                conflict.resource.ok_or(Error::Protocol(Phrase("client-conflict-without-resource").local()))?;
             let id = |bytes| Id::from_wire(bytes).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()));
             let slot_conflict = SlotConflict {
                 kind: resource.kind(),

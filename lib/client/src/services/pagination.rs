@@ -5,6 +5,7 @@ use crate::error::Error;
 use bytes::Bytes;
 use futures_util::stream::{self, Stream, TryStreamExt};
 use plantao_proto::public::v1;
+use plantao_text::Phrase;
 use std::future::Future;
 
 /// The largest page size that a node allows.
@@ -20,7 +21,7 @@ where
         let Some(token) = token else { return Ok(None) };
         let (items, next) = fetch(v1::Page { size: PAGE_SIZE, token: token.clone() }).await?;
         if !next.is_empty() && next == token {
-            return Err(Error::Protocol("a page token that leads back to the same page"));
+            return Err(Error::Protocol(Phrase("client-page-token-repeats").local()));
         }
         let next = if next.is_empty() { None } else { Some(next) };
         Ok(Some((stream::iter(items.into_iter().map(Ok)), (fetch, next))))

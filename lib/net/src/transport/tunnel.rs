@@ -11,6 +11,7 @@ use super::socket::Stream;
 use super::verify::ExpectedServer;
 use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
 use plantao_proto::peer::v1::{Port, TunnelRequest, TunnelResponse};
+use plantao_proto::refusal::received_text;
 use prost::Message;
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -45,8 +46,11 @@ pub async fn open(mut connection: ClientConnection, node: u64, port: Port) -> Re
 /// `PermissionDenied` with the reason of a refusal, or the connection fails.
 pub async fn request_tunnel(connection: &mut ClientConnection, purpose: Purpose) -> io::Result<()> {
     send(connection, &TunnelRequest { purpose: Some(purpose) }).await?;
-    let TunnelResponse { refusal } = receive(connection).await?;
-    if refusal.is_empty() { Ok(()) } else { Err(io::Error::new(io::ErrorKind::PermissionDenied, refusal)) }
+    let TunnelResponse { refusal, refusal_text } = receive(connection).await?;
+    if refusal.is_empty() {
+        return Ok(());
+    }
+    Err(io::Error::new(io::ErrorKind::PermissionDenied, received_text(refusal_text.as_ref(), refusal)))
 }
 
 /// Writes one message, and flushes it.

@@ -2,7 +2,7 @@
 
 use plantao_node_raft::transport::{QuotaPermit, Quotas};
 use plantao_proto::refusal::refusal_with_help;
-use plantao_text::code;
+use plantao_text::{Phrase, code, text};
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
@@ -29,9 +29,8 @@ impl WatchQuotas {
 
     pub(crate) fn acquire_permits(&self, caller: CallerId) -> Result<(QuotaPermit<()>, QuotaPermit<CallerId>), Status> {
         Quotas::try_acquire(&self.all, ()).zip(Quotas::try_acquire(&self.by_caller, caller)).ok_or_else(|| {
-            let text =
-                format!("a node serves {WATCHES_MAX} watches, and {WATCHES_PER_CALLER_MAX} of them to one caller");
-            let help = "close the watches that you no longer read, or watch at another node";
+            let text = text!("request-too-many-watches", all = WATCHES_MAX, per_caller = WATCHES_PER_CALLER_MAX);
+            let help = Phrase("request-close-watches");
             refusal_with_help(Code::ResourceExhausted, text, code::BUSY, help)
         })
     }

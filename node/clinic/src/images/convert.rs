@@ -22,7 +22,7 @@ use plantao_node_store::chunks::content_type::ContentType;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::refusal::refusal_status;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, Text};
 use tonic::{Code, Status};
 
 /// The limit on remarks in characters. Shorter remarks are still refused if their bytes do not fit into one frame.
@@ -136,12 +136,9 @@ pub(super) fn upload_to_wire(view: UploadProgress) -> v1::Upload {
 
 /// Builds the response to a `FinishUpload` that is still waiting for a copy at another site.
 fn waiting_upload_to_wire(view: UploadProgress) -> v1::ImageWaiting {
-    let message = match view.waits_for_off_site {
-        _ if view.next < view.chunks => "waiting for the remaining chunks: send them with Upload",
-        true => "waiting for off-site",
-        false => "waiting for a second site",
-    };
-    v1::ImageWaiting { upload: Some(upload_to_wire(view)), retry_after_ms: 500, message: message.to_owned() }
+    let upload = upload_to_wire(view);
+    let message = Text::from(upload.waiting_reason()).english();
+    v1::ImageWaiting { upload: Some(upload), retry_after_ms: 500, message }
 }
 
 pub(super) fn finished_response(finished: FinishResult, requests: &Requests) -> ApiResult<v1::FinishUploadResponse> {

@@ -24,6 +24,7 @@ use plantao_node_store::storage::fs::{
     FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, rename_durably, sync_dir,
     write_durably,
 };
+use plantao_text::{Phrase, text};
 use std::collections::VecDeque;
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -52,19 +53,19 @@ const MOVED_NOTES_PER_SEGMENT: usize = 1_024;
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
     /// A journal file cannot be read, written or removed.
-    #[error("the read audit journal cannot be kept")]
+    #[error("{}", Phrase("request-journal-not-kept"))]
     File(#[from] FsError),
     /// The directory cannot be listed, or a segment cannot be opened.
-    #[error("the read audit journal cannot be opened")]
+    #[error("{}", Phrase("request-journal-not-opened"))]
     Open(#[source] io::Error),
     /// A synced entry is missing or corrupted.
-    #[error("the read audit journal is damaged at entry {sequence}")]
+    #[error("{}", text!("request-journal-damaged", sequence))]
     Damaged {
         /// The first bad entry, or 0 if the file `id` or `behind` is bad.
         sequence: u64,
     },
     /// The writer thread could not be started.
-    #[error("the thread that writes the journal does not start")]
+    #[error("{}", Phrase("request-journal-no-thread"))]
     Thread(#[source] io::Error),
 }
 

@@ -13,11 +13,11 @@ use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::{InstallError, TlsReloader, peer_identity};
 use plantao_proto::admin::v1;
 use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
-use plantao_proto::refusal::refusal_status;
+use plantao_proto::refusal::{localized_status, refusal_status};
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
 use plantao_proto::rpc::public;
-use plantao_text::error_chain_text;
+use plantao_text::{Phrase, error_chain_text};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tonic::{Code, Request, Status};
@@ -50,7 +50,8 @@ impl CertificateServices {
     ) -> Result<T, Status> {
         let tls = Arc::clone(&self.tls);
         let done = plantao_node_base::work::blocking(move || work(&tls)).await;
-        done.map_err(|_| Status::internal("the installation was interrupted; check the node's log"))?.map_err(to_status)
+        done.map_err(|_| localized_status(Code::Internal, Phrase("service-installation-interrupted")))?
+            .map_err(to_status)
     }
 
     pub(super) fn pending_key_request(&self) -> Result<Arc<KeyWithCsr>, InstallError> {

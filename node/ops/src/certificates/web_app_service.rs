@@ -9,12 +9,14 @@
 use plantao_net::transport::{Fingerprint, Leaf};
 use plantao_proto::admin::v1::{CallingPage, InstallPageCertificateRequest};
 use plantao_proto::public::v1::FollowRootRequest;
+use plantao_proto::refusal::localized_status;
+use plantao_text::Phrase;
 use prost::Message as _;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// A mailbox expires this long after its web app's last call. A web app calls every two seconds.
 const MAILBOX_TTL: Duration = Duration::from_secs(10);
@@ -44,8 +46,9 @@ impl CertificateMailboxes {
         check_message_size(answer.encoded_len())?;
         let mut all = self.live_mailboxes();
         let mailbox = all.values_mut().find(|mailbox| mailbox.web_app.fingerprint == answer.fingerprint);
-        mailbox.ok_or_else(|| Status::not_found("no web app is connected with this certificate"))?.certificate_pem =
-            answer.certificate_pem;
+        mailbox
+            .ok_or_else(|| localized_status(Code::NotFound, Phrase("service-no-web-app-with-certificate")))?
+            .certificate_pem = answer.certificate_pem;
         Ok(())
     }
 

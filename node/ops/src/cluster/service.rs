@@ -21,10 +21,12 @@ use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::pipeline::board::accepted_risk_ids;
 use plantao_node_raft::consensus::RaftRole;
 use plantao_proto::admin::v1;
+use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
+use plantao_text::Phrase;
 use std::time::{Duration, Instant};
-use tonic::Status;
+use tonic::Code;
 
 /// Timeout of a leadership transfer.
 const TRANSFER_TIME_MAX: Duration = Duration::from_secs(10);
@@ -141,7 +143,7 @@ impl rpc::admin::ClusterService for AdminServices {
         let requests = self.requests.clone();
         let handing = work::spawn(async move { hand_over(&requests, actor, &wanted, deadline).await });
         let handed =
-            handing.await.map_err(|_| Status::internal("the handover was interrupted; check with `plantao status`"))?;
+            handing.await.map_err(|_| localized_status(Code::Internal, Phrase("service-handover-interrupted")))?;
         let handed = handed.map_err(|error| to_status(&error))?;
         Ok(v1::TransferLeadershipResponse {
             from_node_id: handed.from,

@@ -160,7 +160,7 @@ async fn read_body(mut answer: reqwest::Response) -> anyhow::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     while let Some(piece) = answer.chunk().await? {
         bytes.extend_from_slice(&piece);
-        ensure!(bytes.len() <= BODY_BYTES_MAX, "the answer is too long");
+        ensure!(bytes.len() <= BODY_BYTES_MAX, Phrase("service-answer-too-long"));
     }
     Ok(bytes)
 }

@@ -9,9 +9,10 @@ use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_rules::NodeId;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::refusal_status;
+use plantao_proto::refusal::{localized_status, refusal_status};
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
+use plantao_text::text;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::{Code, Status};
@@ -67,7 +68,8 @@ impl rpc::admin::KeyService for KeyServices {
             let stored =
                 blocking(move || slots.store_next_key(root, &*state)).await.map_err(|_| to_status(Error::Busy))?;
             stored.map_err(|error| {
-                Status::internal(format!("the new root key cannot be stored: {error:#}; check the disk"))
+                let why = text!("service-root-key-not-stored", error = format_args!("{error:#}"));
+                localized_status(Code::Internal, why)
             })?;
         }
         let noted = privacy.record_recovery_key_check(operator, proposed).await;

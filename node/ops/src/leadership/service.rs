@@ -12,9 +12,10 @@ use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::TransferError;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::{refusal_status, unknown_outcome_status};
+use plantao_proto::refusal::{localized_status, refusal_status, unknown_outcome_status};
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
+use plantao_text::Phrase;
 use tokio::time::Instant;
 use tonic::{Code, Status};
 
@@ -110,7 +111,7 @@ impl rpc::admin::LeadService for LeadershipServices {
             leadership::force_election(&requests, &forced_election, actor, &request.reason, deadline).await
         });
         let outcome =
-            election.await.map_err(|_| Status::internal("it was interrupted; check with `plantao status`"))?;
+            election.await.map_err(|_| localized_status(Code::Internal, Phrase("service-election-interrupted")))?;
         let outcome = outcome.map_err(|error| to_status(&error))?;
         Ok(v1::StandForElectionResponse {
             node_id: node,

@@ -9,7 +9,7 @@ use plantao_proto::refusal::{localized_status, refusal_status};
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
 use plantao_text::{Phrase, code};
-use tonic::{Code, Status};
+use tonic::Code;
 
 impl rpc::admin::NoticeService for Notices {
     async fn set_mail(&self, request: call::SetMail) -> Reply<v1::SetMailResponse> {
@@ -51,7 +51,11 @@ impl rpc::admin::NoticeService for Notices {
 
     async fn retire_pages(&self, request: call::RetirePages) -> Reply<v1::RetirePagesResponse> {
         operator_of(&self.requests, &request)?;
-        let addresses = self.web_apps.forget_silent().await.map_err(|error| Status::internal(format!("{error:#}")))?;
+        let addresses = self
+            .web_apps
+            .forget_silent()
+            .await
+            .map_err(|error| localized_status(Code::Internal, format_args!("{error:#}")))?;
         if addresses.is_empty() {
             let text = Phrase("service-node-no-stopped-web-app");
             return Err(refusal_status(Code::FailedPrecondition, text, code::NO_STOPPED_WEB_APP).into());

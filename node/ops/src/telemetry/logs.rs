@@ -5,6 +5,7 @@
 use super::LogFormat;
 use crate::tasks::log_panics;
 use plantao_net::system::process::recent_log;
+use plantao_text::Phrase;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::writer::MakeWriterExt as _;
 
@@ -19,7 +20,7 @@ const QUIET_LIBRARIES_FILTER: &str = "openraft=warn,openraft::core=error,openraf
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
     /// The filter does not parse.
-    #[error("the log filter is not understood")]
+    #[error("{}", Phrase("service-log-filter-invalid"))]
     Filter(#[source] tracing_subscriber::filter::ParseError),
     /// A global subscriber is already installed.
     #[error("logging was started twice")]

@@ -9,6 +9,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
+use plantao_text::text;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
@@ -30,7 +31,7 @@ pub type ClusterMetrics = dyn Fn() -> BoxFuture<'static, String> + Send + Sync;
 
 /// The metrics listener could not start.
 #[derive(Debug, thiserror::Error)]
-#[error("the metrics listener cannot start on {address}")]
+#[error("{}", text!("service-metrics-cannot-listen", address))]
 pub struct MetricsError {
     address: SocketAddr,
     #[source]

@@ -241,5 +241,5 @@ pub(crate) fn unsupported_format_finding(consensus: &Consensus) -> Option<Findin
 /// Returns the finding about an unserved level as a status that refuses a call. The caller may try another node.
 pub fn unsupported_format_status(consensus: &Consensus) -> Option<Status> {
     let finding = unsupported_format_finding(consensus)?.to_wire();
-    Some(refusal_with_help(Code::Unavailable, finding.message, finding.code, &finding.help))
+    Some(refusal_with_help(Code::Unavailable, finding.problem(), finding.code, finding.fix()))
 }

@@ -8,10 +8,12 @@ use plantao_node_base::work;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
+use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
+use plantao_text::Phrase;
 use std::sync::Arc;
-use tonic::Status;
+use tonic::Code;
 
 #[derive(Clone)]
 pub struct UpgradeServices {
@@ -47,7 +49,7 @@ impl rpc::admin::UpgradeService for UpgradeServices {
         let raising =
             work::spawn(async move { upgrades.raise_format_level(actor, seen_level, to_level, reason, dry_run).await });
         let raised =
-            raising.await.map_err(|_| Status::internal("it was interrupted; check with `plantao upgrade status`"))?;
+            raising.await.map_err(|_| localized_status(Code::Internal, Phrase("service-upgrade-interrupted")))?;
         let (level, changed) = raised.map_err(|refusal| convert::to_status(&refusal))?;
         Ok(v1::FinalizeUpgradeResponse { level, changed })
     }

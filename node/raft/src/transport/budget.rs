@@ -14,7 +14,7 @@ use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame};
 use plantao_net::transport::MESSAGE_BYTES_MAX;
 use plantao_proto::refusal::{refusal_status, unknown_outcome_status};
-use plantao_text::code;
+use plantao_text::{Phrase, code};
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
@@ -196,7 +196,7 @@ impl HttpBody for MeteredBody {
 /// Builds the refusal. A service may already have acted on the request's `earlier` messages.
 fn too_many_requests_status(earlier: usize) -> Status {
     let build_status = if earlier == 0 { refusal_status } else { unknown_outcome_status };
-    build_status(Code::ResourceExhausted, "too many unfinished requests are open at this node", code::BUSY)
+    build_status(Code::ResourceExhausted, Phrase("raft-too-many-unfinished-requests"), code::BUSY)
 }
 
 #[cfg(test)]

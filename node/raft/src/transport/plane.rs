@@ -132,12 +132,9 @@ impl PlaneLayer {
         if unix_seconds(now) > peer.not_after {
             return Err(localized_status(Code::Unauthenticated, Phrase("raft-certificate-expired-while-connected")));
         }
-        self.tls.reverify_if_roots_changed(peer, now).map_err(|_| {
-            Status::unauthenticated(
-                "the certificate is no longer trusted: its root was withdrawn; get one under the current root and \
-                 connect again",
-            )
-        })?;
+        self.tls
+            .reverify_if_roots_changed(peer, now)
+            .map_err(|_| localized_status(Code::Unauthenticated, Phrase("raft-certificate-root-withdrawn")))?;
         if self.tls.admissions().check_lease_and_record_use(&peer.leaf) { Ok(()) } else { Err(no_lease_status(peer)) }
     }
 

@@ -464,7 +464,7 @@ async fn withdrawing_a_root_after_rotation_ends_its_open_connections() {
     call_health_check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
     let status = call_health_check(old_channel).await.unwrap_err();
     assert_eq!(status.code(), Code::Unauthenticated);
-    assert!(status.message().contains("no longer trusted"), "{}", status.message());
+    assert!(status.message().contains("root-withdrawn"), "{}", status.message());
     call_health_check(dial(&old_client, served.address, ExpectedServer::Node(1)))
         .await
         .expect_err("its root was withdrawn");

@@ -10,6 +10,7 @@ use plantao_net::transport::tunnel::ALPN_TUNNEL;
 use plantao_net::transport::{
     ALPN_H2, Credentials, GatewayCertificate, Leaf, LeafError, Revocations, TlsVersions, crypto_provider,
 };
+use plantao_text::Phrase;
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::pki_types::{CertificateDer, UnixTime};
@@ -30,16 +31,16 @@ use std::time::{Duration, SystemTime};
 #[derive(Debug, thiserror::Error)]
 pub enum ServerTlsError {
     /// The certificate belongs to a person or a program.
-    #[error("the certificate is not a node's")]
+    #[error("{}", Phrase("raft-tls-not-node"))]
     NotANode,
     /// The certificate names a node, but was not issued for server authentication.
-    #[error("the certificate is not issued for servers")]
+    #[error("{}", Phrase("raft-tls-not-for-servers"))]
     NotForServers(#[source] Error),
     /// rustls refused the configuration.
-    #[error("the credentials cannot be used by a server")]
+    #[error("{}", Phrase("raft-tls-configuration"))]
     Configuration(#[source] Error),
     /// rustls refused the roots.
-    #[error("the root certificates cannot be used to check callers")]
+    #[error("{}", Phrase("raft-tls-roots"))]
     Roots(#[source] rustls::server::VerifierBuilderError),
 }
 

@@ -8,6 +8,7 @@ use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::rpc::{Call, Decoded};
+use plantao_text::Phrase;
 
 impl Cluster {
     /// Sends several writes in one call, and returns one result for each, in order. An outer error applies to all writes.
@@ -25,7 +26,7 @@ impl Cluster {
             let RetriedResponse { message, attempts, may_be_applied, may_be_in_outbox, endpoint } =
                 response.map(Decoded::response_to::<v1::WriteBatchRequest>);
             if message.outcomes.len() != request.writes.len() {
-                return Err(Error::Protocol("the number of outcomes differs from the number of writes"));
+                return Err(Error::Protocol(Phrase("client-outcomes-differ-from-writes").local()));
             }
             let answer = |outcome| {
                 self.record_written_index(Some(&outcome));

@@ -26,7 +26,7 @@ impl Cluster {
                 let request = v1::ResolvePatientLabelsRequest { read: Some(read), labels: labels.to_vec() };
                 let found = self.resolve_patient_labels(request).await?.patient_ids;
                 if found.len() != labels.len() {
-                    return Err(Error::Protocol("the number of ids differs from the number of labels"));
+                    return Err(Error::Protocol(Phrase("client-ids-differ-from-labels").local()));
                 }
                 for id in found {
                     ids.push(Id::from_wire(&id).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))?);

@@ -78,7 +78,7 @@ pub fn new_secret() -> Result<String, Error> {
 impl Cluster {
     /// Returns a clone that makes each call on behalf of `person`.
     pub fn acting_for(&self, person: &ActingPerson<'_>) -> Result<Self, Error> {
-        Ok(self.with_caller_metadata(person.metadata().ok_or(Error::Protocol("the id is not valid"))?))
+        Ok(self.with_caller_metadata(person.metadata().ok_or(Error::Protocol(Phrase("client-id-not-valid").local()))?))
     }
 
     /// Invites a person with a new secret.

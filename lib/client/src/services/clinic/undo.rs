@@ -7,6 +7,8 @@ use futures_util::future::BoxFuture;
 use plantao_net::transport::MESSAGE_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
+use plantao_proto::refusal::localized_status;
+use plantao_text::Phrase;
 use std::time::{Duration, Instant};
 use tonic::transport::Channel;
 use tonic::{Code, Status, Streaming};
@@ -31,7 +33,7 @@ fn client(channel: Channel) -> HistoryServiceClient<Channel> {
 
 /// The next message; `None` at the end.
 async fn next_message<T>(stream: &mut Streaming<T>) -> Result<Option<T>, Status> {
-    let silent = |_| Status::deadline_exceeded("the node stopped sending");
+    let silent = |_| localized_status(Code::DeadlineExceeded, Phrase("client-node-stopped-sending"));
     tokio::time::timeout(SILENCE_MAX, stream.message()).await.map_err(silent)?
 }
 
@@ -64,7 +66,7 @@ impl Cluster {
                             Some(Part::Summary(summary)) => plan.summary = summary,
                             None => {}
                         },
-                        Ok(None) => break Status::data_loss("the stream ended early"),
+                        Ok(None) => break localized_status(Code::DataLoss, Phrase("client-stream-ended-early")),
                         Err(status) => break status,
                     }
                 };
@@ -107,7 +109,7 @@ impl Cluster {
                         Some(Part::Summary(summary)) => left.summary = summary,
                         None => {}
                     },
-                    Ok(None) => break Status::data_loss("the stream ended early"),
+                    Ok(None) => break localized_status(Code::DataLoss, Phrase("client-stream-ended-early")),
                     Err(status) => break status,
                 }
             };

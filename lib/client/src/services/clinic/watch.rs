@@ -177,7 +177,7 @@ impl WatchStream {
 
     async fn open(&mut self) -> Result<(), Error> {
         if self.lost_since.is_some_and(|since| since.elapsed() > self.cluster.policy().read_deadline) {
-            return Err(Error::Protocol("streams that end as soon as they begin"));
+            return Err(Error::Protocol(Phrase("client-streams-end-at-once").local()));
         }
         if self.position.started {
             self.request.from_index = self.position.next;

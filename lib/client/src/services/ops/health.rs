@@ -7,9 +7,11 @@ use crate::error::Error;
 use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::health_service_client::HealthServiceClient;
+use plantao_proto::refusal::localized_status;
+use plantao_text::Phrase;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
-use tonic::{Status, Streaming};
+use tonic::{Code, Status, Streaming};
 
 /// A diagnosis makes five synced writes, which are slow on a failing disk.
 const DIAGNOSE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -88,7 +90,7 @@ impl EventFollower {
     }
 
     async fn advance(&mut self) -> Result<Option<EventItem>, Status> {
-        let silent = |_| Status::unavailable("the node stopped answering");
+        let silent = |_| localized_status(Code::Unavailable, Phrase("client-node-stopped-answering"));
         let stream = match &mut self.stream {
             Some(stream) => stream,
             None => {
@@ -105,7 +107,7 @@ impl EventFollower {
         };
         let Some(message) = timeout(SILENCE_MAX, stream.message()).await.map_err(silent)?? else {
             if self.follow {
-                return Err(Status::unavailable("the node ended the stream"));
+                return Err(localized_status(Code::Unavailable, Phrase("client-node-ended-stream")));
             }
             self.ended = true;
             return Ok(None);

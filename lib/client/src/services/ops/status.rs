@@ -7,10 +7,11 @@ use crate::error::Error;
 use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::proof_service_client::ProofServiceClient;
+use plantao_proto::refusal::localized_status;
 use plantao_text::Phrase;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
-use tonic::Status;
+use tonic::Code;
 
 /// A leadership transfer waits for a voter to catch up and for an election, which takes longer than an ordinary call.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30);
@@ -53,7 +54,8 @@ impl AdminNode {
         mut on_progress: impl FnMut(v1::ProofProgress),
     ) -> Result<v1::Proof, Error> {
         let mut client = ProofServiceClient::new(self.channel());
-        let silent = || self.status_to_error(&Status::deadline_exceeded("the node stopped answering"));
+        let silent =
+            || self.status_to_error(&localized_status(Code::DeadlineExceeded, Phrase("client-node-stopped-answering")));
         let opened = timeout(PROOF_SILENCE_MAX, client.prove(request)).await.map_err(|_| silent())?;
         let mut parts = opened.map_err(|status| self.status_to_error(&status))?.into_inner();
         loop {
@@ -61,7 +63,12 @@ impl AdminNode {
             match part.map_err(|status| self.status_to_error(&status))?.and_then(|response| response.part) {
                 Some(v1::prove_response::Part::Progress(progress)) => on_progress(progress),
                 Some(v1::prove_response::Part::Proof(proof)) => return Ok(proof),
-                None => return Err(self.status_to_error(&Status::unavailable("the node ended without a proof"))),
+                None => {
+                    return Err(self.status_to_error(&localized_status(
+                        Code::Unavailable,
+                        Phrase("client-node-ended-without-proof"),
+                    )));
+                }
             }
         }
     }

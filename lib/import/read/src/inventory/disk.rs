@@ -6,6 +6,7 @@ use super::{FileAddress, Inventory, OpenError, OutermostArchive, UniqueNames, la
 use crate::fault::Fault;
 use crate::limits::ExportLimits;
 use crate::recognise::{FileType, SAMPLE_BYTES, names};
+use plantao_text::{Phrase, Text};
 use std::collections::{HashMap, HashSet};
 use std::ffi::OsString;
 use std::fs::{self, Metadata};
@@ -191,7 +192,10 @@ fn open_root(path: &Path) -> io::Result<(PathBuf, Metadata)> {
     if metadata.is_dir() {
         fs::read_dir(path)?;
     } else if !metadata.is_file() {
-        return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is neither a file nor a folder"));
+        return Err(io::Error::new(
+            io::ErrorKind::InvalidInput,
+            Text::from(Phrase("client-import-not-file-or-folder")),
+        ));
     }
     Ok((path.canonicalize()?, metadata))
 }

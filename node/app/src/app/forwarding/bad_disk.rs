@@ -7,7 +7,7 @@ use super::outbound::{ForwardTarget, RequestForwarder, track_forward_target};
 use plantao_node_raft::consensus::{Consensus, DiskFault, LocalIdentity};
 use plantao_node_raft::transport::PeerChannels;
 use plantao_proto::refusal::refusal_status;
-use plantao_text::code;
+use plantao_text::{code, text};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -54,8 +54,7 @@ pub(crate) fn forward_while_disk_is_bad(local: Handler, consensus: Consensus, fo
             None | Some(DiskFault::Full) => local(request),
             Some(_) if path == GET_CONDITION => local(request),
             Some(fault) => {
-                let fault = fault.describe();
-                let text = format!("the disk of this node {fault}, and no other node can take the request");
+                let text = text!("raft-disk-fails-and-no-other-node", fault = fault.describe());
                 refuse(refusal_status(Code::Unavailable, text, code::DISK_HANGS))
             }
         }

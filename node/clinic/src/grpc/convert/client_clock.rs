@@ -4,12 +4,15 @@ use crate::pipeline::DeadlineAndNow;
 use plantao_net::time::format_rfc3339;
 use plantao_node_rules::Rejection;
 use plantao_proto::public::v1;
+use plantao_text::text;
 
 /// Adds both times and the cluster's clock to the rejection. Nothing was done, so the client may retry with a new deadline.
 pub(super) fn explain_wrong_clock(rejection: &Rejection, times: DeadlineAndNow, message: &mut v1::Rejection) {
     let [limit, now] = [times.not_after, times.now]
         .map(|time| format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string()));
-    message.message = format!("{rejection}: its time limit is {limit}, and the clocks of this cluster say {now}");
+    let text = text!("request-time-limit-and-clocks", rejection, limit, now);
+    message.message = text.english();
+    message.text = Some((&text).into());
     message.help =
         "nothing was done: set the clock of the computer that sent the request, then send it again".to_owned();
     message.clock_ms = times.now.millis();
@@ -20,7 +23,9 @@ pub(super) fn explain_wrong_clock(rejection: &Rejection, times: DeadlineAndNow, 
 mod tests {
     use super::*;
     use crate::pipeline::WriteResult;
+    use plantao_messages::Lang;
     use plantao_node_rules::{ClusterTime, Outcome};
+    use plantao_proto::refusal::received_text;
 
     #[test]
     fn rejection_caused_by_a_wrong_clock_names_both_times() {
@@ -42,6 +47,8 @@ mod tests {
         for part in ["2026-11-23T12:00:00Z", "2026-11-23T12:10:00Z", "clock"] {
             assert!(named.message.contains(part), "{}", named.message);
         }
+        let translated = Lang::PtBr.say(received_text(named.text.as_ref(), &named.message));
+        assert!(translated.contains("marcam 23/11/2026 12:10"), "{translated}");
         assert_eq!((named.code, named.clock_ms), (1101, 1_795_435_800_000));
         let plain = rejection_with(None);
         assert_eq!((plain.message, plain.clock_ms), (Rejection::Expired.to_string(), 0), "a copy may have been done");

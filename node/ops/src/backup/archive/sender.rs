@@ -15,7 +15,7 @@ use plantao_proto::peer::v1 as wire;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc::peer::{ArchiveService, Reply, call};
 use plantao_text::Phrase;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// A piece takes half a second on a link of 1 Mbit/s. A Raft message may have to wait that long behind it.
 const PIECE_BYTES: usize = 64 << 10;
@@ -41,8 +41,8 @@ impl ArchiveSender {
     pub fn stream_file(&self, path: String, to: Option<u64>) -> BoxStream<'static, Result<Bytes, Status>> {
         let (sender, bandwidth) = (self.clone(), self.images.peers().bandwidth().clone());
         let pieces = async move {
-            let file = sender.read(&path).await.map_err(|error| Status::unavailable(error.to_string()))?;
-            let file = file.ok_or_else(|| Status::not_found("the archive has no such file"))?;
+            let file = sender.read(&path).await.map_err(|error| localized_status(Code::Unavailable, error))?;
+            let file = file.ok_or_else(|| localized_status(Code::NotFound, Phrase("service-archive-no-such-file")))?;
             let pieces: Vec<_> = file.chunks(PIECE_BYTES).map(|piece| Ok(file.slice_ref(piece))).collect();
             Ok::<_, Status>(stream::iter(pieces))
         };
@@ -53,7 +53,7 @@ impl ArchiveSender {
                 let permit =
                     bandwidth.acquire_to_serve(to.unwrap_or(ARCHIVE_LINK.get()), piece.len() as u64, can_wait).await;
                 let why = Phrase("request-links-bulk-allows-no-transfer");
-                permit.map(|_| piece).ok_or_else(|| localized_status(tonic::Code::Unavailable, why))
+                permit.map(|_| piece).ok_or_else(|| localized_status(Code::Unavailable, why))
             }
         };
         stream::once(pieces).try_flatten().and_then(paced).boxed()

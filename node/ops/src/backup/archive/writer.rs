@@ -25,6 +25,7 @@ use plantao_node_store::storage::log::RaftLog;
 use plantao_node_store::storage::state::throttled_scan::ThrottledScan;
 use plantao_node_store::storage::state::{FrozenView, StateMeta, StateStore, digest};
 use plantao_node_store::storage::wal::LogEntry;
+use plantao_text::{Phrase, Text};
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -182,7 +183,7 @@ impl ArchiveWriter {
     async fn write_snapshot(&mut self) -> Result<()> {
         let started_at = Instant::now();
         if let Some(backoff) = self.backoff.filter(|backoff| started_at < backoff.retry_at) {
-            let failed = || WriteError::input("the last snapshot failed");
+            let failed = || WriteError::input(Text::from(Phrase("service-last-snapshot-failed")));
             return Err(if backoff.lacked_space { WriteError::NoSpace } else { failed() });
         }
         let mut parts = Vec::new();

@@ -94,7 +94,7 @@ impl ProofServices {
 fn to_status(error: ProveError) -> Status {
     match error {
         ProveError::State(fault) => status_of(&fault.into()),
-        ProveError::Interrupted => Status::unavailable("the node is shutting down; ask another"),
+        ProveError::Interrupted => localized_status(Code::Unavailable, Phrase("service-node-shutting-down")),
     }
 }
 
@@ -107,8 +107,8 @@ impl rpc::admin::ProofService for ProofServices {
             0 => CHALLENGE_CHUNKS,
             asked if asked <= CHALLENGE_CHUNKS_MAX => asked,
             _ => {
-                let text = format!("challenge_chunks: at most {CHALLENGE_CHUNKS_MAX}");
-                return Err(Status::invalid_argument(text).into());
+                let text = text!("service-too-many-challenge-chunks", max = CHALLENGE_CHUNKS_MAX);
+                return Err(localized_status(Code::InvalidArgument, text).into());
             }
         };
         let check_age_max = match request.check_age_ms_max {

@@ -10,14 +10,16 @@ use plantao_net::time::millis;
 use plantao_node_base::work;
 use plantao_node_raft::consensus::RaftRole;
 use plantao_proto::admin::v1;
+use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
 use plantao_proto::rpc::admin::{Reply, call};
+use plantao_text::Phrase;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// The number of clients that may watch events at once.
 const WATCHERS_MAX: usize = 16;
@@ -146,11 +148,9 @@ impl rpc::admin::HealthService for HealthServices {
     }
 
     async fn watch_events(&self, request: call::WatchEvents) -> Reply<Self::WatchEventsStream> {
-        let permit = Arc::clone(&self.watchers).try_acquire_owned().map_err(|_| {
-            Status::resource_exhausted(
-                "too many clients are following this node's events; stop one, or ask another node",
-            )
-        })?;
+        let permit = Arc::clone(&self.watchers)
+            .try_acquire_owned()
+            .map_err(|_| localized_status(Code::ResourceExhausted, Phrase("service-too-many-follow-events")))?;
         let (sender, answers) = mpsc::channel(QUEUED_EVENTS_MAX);
         work::spawn(self.clone().stream_events(request.into_inner(), sender, permit));
         Ok(ReceiverStream::new(answers))

@@ -4,7 +4,7 @@
 use plantao_net::system::key_store::KeyFolder;
 use plantao_node_base::procfs::read_proc;
 use plantao_node_store::crypto::SlotSource;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, Text, error_text};
 use rustix::fs::StatVfsMountFlags;
 use rustix::process::{DumpableBehavior, Resource, dumpable_behavior, getrlimit};
 use std::fs::{self, OpenOptions};
@@ -186,20 +186,20 @@ pub(super) fn inspect_key_sources(slots: &[(&'static str, SlotSource)], data_dir
 }
 
 /// The roots of trust in a PEM file.
-pub(super) fn read_root_certificates(path: &Path) -> Result<RootCertificates, String> {
-    let size = fs::metadata(path).map_err(|error| error.to_string())?.len();
+pub(super) fn read_root_certificates(path: &Path) -> Result<RootCertificates, Text> {
+    let size = fs::metadata(path).map_err(|error| error_text(&error))?.len();
     if size > ROOTS_BYTES_MAX {
-        return Err("larger than 1 MiB".to_owned());
+        return Err(Phrase("service-roots-too-large").into());
     }
-    let text = fs::read(path).map_err(|error| error.to_string())?;
+    let text = fs::read(path).map_err(|error| error_text(&error))?;
     let mut roots = RootCertificates { count: 0, last_not_after: i64::MIN };
     for pem in x509_parser::pem::Pem::iter_from_buffer(&text) {
-        let pem = pem.map_err(|_| "not PEM".to_owned())?;
-        let certificate = pem.parse_x509().map_err(|_| "not a certificate".to_owned())?;
+        let pem = pem.map_err(|_| Phrase("service-roots-not-pem"))?;
+        let certificate = pem.parse_x509().map_err(|_| Phrase("service-roots-not-certificate"))?;
         roots.count += 1;
         roots.last_not_after = roots.last_not_after.max(certificate.validity().not_after.timestamp());
     }
-    if roots.count == 0 { Err("no certificate".to_owned()) } else { Ok(roots) }
+    if roots.count == 0 { Err(Phrase("service-roots-empty").into()) } else { Ok(roots) }
 }
 
 /// Lists the swap that survives a power cut, which excludes zram. Returns `None` if unknown, as when systemd hides `/proc`.

@@ -10,6 +10,7 @@ use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
 use plantao_node_raft::consensus::{Consensus, DiskFault};
 use plantao_node_store::crypto::SlotSource;
+use plantao_text::Text;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -66,7 +67,7 @@ impl CheckedSettings {
 pub(super) struct HostFacts {
     pub(super) data: Result<Volume, String>,
     pub(super) images: Result<Volume, String>,
-    pub(super) roots: Result<RootCertificates, String>,
+    pub(super) roots: Result<RootCertificates, Text>,
     pub(super) keys: Vec<KeySource>,
     /// The percentage of the memory that is available.
     pub(super) memory_available: Option<u64>,

@@ -93,7 +93,7 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("ROOTS_END", |it| it.server.roots.as_mut().unwrap().last_not_after = NOW + 10 * DAY_SECONDS),
         ("ROOTS_OVER", |it| it.server.roots.as_mut().unwrap().last_not_after = NOW - 1),
         ("SEVERAL_ROOTS", |it| it.server.roots.as_mut().unwrap().count = 2),
-        ("ROOTS_UNKNOWN", |it| it.server.roots = Err("gone".to_owned())),
+        ("ROOTS_UNKNOWN", |it| it.server.roots = Err(plantao_text::Text::Literal("gone".to_owned()))),
         ("KEYS_MISSING", |it| it.server.keys[0].file = None),
         ("KEYS_CLOSED", |it| it.server.keys = vec![KeySource { slot: "root", file: None, is_in_key_store: true }]),
         ("KEYS_EXPOSED", |it| it.server.keys = key_sources(0o644)),

@@ -13,8 +13,9 @@ use plantao_net::transport::{ChannelOptions, ClientTls, ConnectTarget, Network, 
 use plantao_node_base::config::address;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_proto::peer::v1::{CallBackRequest, CallBackResponse};
+use plantao_proto::refusal::{message_text, received_text};
 use plantao_proto::rpc;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, Text, error_text, text};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -35,11 +36,11 @@ pub enum CallbackResult {
     /// The member reached this node.
     Reached,
     /// The member cannot resolve the host name. The name may appear only once the node runs, as a container's does.
-    UnresolvedName { why: String },
+    UnresolvedName { why: Text },
     /// The member reached nobody, or something other than this node.
-    NotReached { why: String },
+    NotReached { why: Text },
     /// The check could not be made.
-    Unknown { why: String },
+    Unknown { why: Text },
 }
 
 /// Listens on `listen`, and asks the member at `target` to call this node at `peer_address`.
@@ -51,14 +52,14 @@ pub async fn request_call_back(
     token: &str,
     entropy: &dyn Entropy,
 ) -> CallbackResult {
-    let unknown = |why: String| CallbackResult::Unknown { why };
+    let unknown = |why: Text| CallbackResult::Unknown { why };
     let listener = match Network::System.listen(listen).await {
         Ok(listener) => listener,
-        Err(error) => return unknown(format!("listen.peer {listen} cannot be opened now: {error}")),
+        Err(error) => return unknown(text!("service-call-back-cannot-listen", listen, error)),
     };
     let peer = &target.address;
     let Ok(channel) = channel(tls, target, &ChannelOptions::default()) else {
-        return unknown(Phrase("service-member-address-cannot-used").to_string());
+        return unknown(Phrase("service-member-address-cannot-used").into());
     };
     let nonce: [u8; NONCE_BYTES] = random(entropy);
     let saying = async {
@@ -78,59 +79,68 @@ pub async fn request_call_back(
     let asking = rpc::call(channel, tonic::Request::new(request));
     let answer = tokio::select! {
         answer = timeout(ASK_TIME_MAX, asking) => answer,
-        () = saying => return unknown("no connection arrived".to_owned()),
+        () = saying => return unknown(Phrase("service-call-back-no-connection").into()),
     };
     match answer {
         Ok(Ok(CallBackResponse { reached: true, .. })) => CallbackResult::Reached,
-        Ok(Ok(CallBackResponse { unknown_name: true, reason, .. })) => CallbackResult::UnresolvedName { why: reason },
-        Ok(Ok(CallBackResponse { reason, .. })) => CallbackResult::NotReached { why: reason },
-        Ok(Err(status)) => unknown(status.message().to_owned()),
-        Err(_) => unknown(format!("no answer from {peer} within {ASK_TIME_MAX:?}")),
+        Ok(Ok(CallBackResponse { unknown_name, reason, reason_text, .. })) => {
+            let why = received_text(reason_text.as_ref(), reason);
+            if unknown_name { CallbackResult::UnresolvedName { why } } else { CallbackResult::NotReached { why } }
+        }
+        Ok(Err(status)) => unknown(message_text(&status)),
+        Err(_) => unknown(text!("service-call-back-no-answer", peer, time_max = format!("{ASK_TIME_MAX:?}"))),
     }
 }
 
-fn unreachable_response(reason: impl Into<String>) -> CallBackResponse {
-    CallBackResponse { reason: reason.into(), ..CallBackResponse::default() }
+fn unreachable_response(reason: impl Into<Text>) -> CallBackResponse {
+    let reason: Text = reason.into();
+    CallBackResponse { reason: reason.english(), reason_text: Some((&reason).into()), ..CallBackResponse::default() }
 }
 
 /// Returns why this member must not call `ip` for a node that called from `caller`, or `None` if it may.
-fn unreachable_reason(ip: IpAddr, caller: IpAddr) -> Option<&'static str> {
+fn unreachable_reason(ip: IpAddr, caller: IpAddr) -> Option<Text> {
     let (ip, caller) = (ip.to_canonical(), caller.to_canonical());
     if ip.is_loopback() && !caller.is_loopback() {
-        return Some("that is a loopback address, which other servers cannot reach");
+        return Some(Phrase("service-call-back-loopback").into());
     }
-    address::unusable_reason(ip)
+    address::unusable_reason(ip).map(|reason| Text::Literal(reason.to_owned()))
 }
 
-async fn read_nonce(address: &str, caller: IpAddr) -> Result<Vec<u8>, CallBackResponse> {
-    let places: Vec<SocketAddr> = lookup_host(address).await.map(Iterator::collect).unwrap_or_default();
-    if places.is_empty() {
-        return Err(CallBackResponse { unknown_name: true, ..unreachable_response("it cannot resolve the name") });
-    }
-    if let Some(why) = places.iter().find_map(|ip| unreachable_reason(ip.ip(), caller)) {
-        return Err(unreachable_response(why));
-    }
-    let failed = |error: io::Error| unreachable_response(error.kind().to_string());
-    let stream = TcpStream::connect(&*places).await.map_err(failed)?;
+async fn read_nonce(places: &[SocketAddr]) -> io::Result<Vec<u8>> {
     let mut heard = Vec::new();
-    stream.take(NONCE_BYTES as u64).read_to_end(&mut heard).await.map_err(failed)?;
+    TcpStream::connect(places).await?.take(NONCE_BYTES as u64).read_to_end(&mut heard).await?;
     Ok(heard)
 }
 
 /// Calls `address` for a new node that asked from `caller`, and reports whether `nonce` was read there.
 pub(super) async fn call_new_node(address: &str, nonce: &[u8], caller: IpAddr) -> CallBackResponse {
-    match timeout(CALL_TIME_MAX, read_nonce(address, caller)).await {
-        Ok(Ok(heard)) if heard == nonce => CallBackResponse { reached: true, ..CallBackResponse::default() },
-        Ok(Ok(_)) => unreachable_response("something else answers there"),
-        Ok(Err(refused)) => refused,
-        Err(_) => unreachable_response(format!("nothing answers within {CALL_TIME_MAX:?}")),
-    }
+    let calling = async {
+        let places: Vec<SocketAddr> = lookup_host(address).await.map(Iterator::collect).unwrap_or_default();
+        if places.is_empty() {
+            return CallBackResponse {
+                unknown_name: true,
+                ..unreachable_response(Phrase("service-call-back-unresolved"))
+            };
+        }
+        if let Some(why) = places.iter().find_map(|ip| unreachable_reason(ip.ip(), caller)) {
+            return unreachable_response(why);
+        }
+        match read_nonce(&places).await {
+            Ok(heard) if heard == nonce => CallBackResponse { reached: true, ..CallBackResponse::default() },
+            Ok(_) => unreachable_response(Phrase("service-call-back-something-else")),
+            Err(error) => unreachable_response(error_text(&io::Error::from(error.kind()))),
+        }
+    };
+    timeout(CALL_TIME_MAX, calling).await.unwrap_or_else(|_| {
+        unreachable_response(text!("service-call-back-nothing-answers", time_max = format!("{CALL_TIME_MAX:?}")))
+    })
 }
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::*;
+    use plantao_messages::Lang;
     use std::net::Ipv4Addr;
     use tokio::net::TcpListener;
 
@@ -149,6 +159,8 @@ mod tests {
         assert!(call_new_node(&serve_nonce(nonce).await, nonce, LOOPBACK).await.reached);
         let other = call_new_node(&serve_nonce(b"SSH-2.0").await, nonce, LOOPBACK).await;
         assert!(!other.reached && other.reason.contains("something else"), "{other:?}");
+        let reason = received_text(other.reason_text.as_ref(), other.reason);
+        assert_eq!(Lang::PtBr.say(reason), "quem responde lá é outro programa");
         let closed = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().to_string();
         let nobody = call_new_node(&closed, nonce, LOOPBACK).await;
         assert!(!nobody.reached && nobody.reason.contains("refused"), "{nobody:?}");

@@ -13,7 +13,7 @@ use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
 use plantao_proto::peer::v1;
 use plantao_proto::refusal::{localized_status, refusal_status};
-use plantao_text::code;
+use plantao_text::{Phrase, code, text};
 use tonic::{Code, Status};
 
 /// Returns the digest of a join token. The replicated state stores only this digest.
@@ -40,7 +40,7 @@ pub(crate) fn check_format_level(request: &v1::JoinRequest, level: u32) -> Resul
         return Ok(());
     }
     let refused = Rejection::ProgramTooOld { needs: level };
-    let text = format!("{}; the nodes run plantaod {PROGRAM_VERSION}", rejection_text(&refused));
+    let text = text!("service-join-program-too-old", why = rejection_text(&refused), version = PROGRAM_VERSION);
     Err(refusal_status(Code::FailedPrecondition, text, refused.code()))
 }
 
@@ -49,10 +49,7 @@ pub(crate) fn check_node_id_available(nodes: &[(NodeId, NodeRow)]) -> Result<(),
     if nodes.len() < NODES_MAX {
         return Ok(());
     }
-    Err(Status::resource_exhausted(format!(
-        "this cluster has had {NODES_MAX} nodes, and numbers are not used again: no other can join with this version of \
-         Plantão; keep the nodes that are members, and ask for a version that knows more"
-    )))
+    Err(localized_status(Code::ResourceExhausted, text!("service-join-no-number-left", nodes_max = NODES_MAX)))
 }
 
 fn parse_slug(field: &str, text: &str) -> Result<String, Status> {
@@ -61,7 +58,7 @@ fn parse_slug(field: &str, text: &str) -> Result<String, Status> {
     if fits {
         Ok(text.to_string())
     } else {
-        Err(Status::invalid_argument(format!("{field}: lowercase letters, digits and hyphens, 1 to 32")))
+        Err(localized_status(Code::InvalidArgument, text!("service-join-not-short-name", field)))
     }
 }
 
@@ -91,10 +88,7 @@ pub(super) fn replaced_node(view: &dyn View, request: &v1::JoinRequest) -> Resul
 /// Builds the error for a name that a running node already has.
 pub(super) fn name_in_use_error(name: &str, node: u64) -> Status {
     let help = code::remedy(code::NAME_IN_USE);
-    let text = format!(
-        "node {node} already has the name {name} (PLT-{}), and the token is still valid: {help}",
-        code::NAME_IN_USE
-    );
+    let text = text!("service-join-name-in-use", node, name, code = code::NAME_IN_USE, help);
     refusal_status(Code::FailedPrecondition, text, code::NAME_IN_USE)
 }
 
@@ -102,7 +96,7 @@ pub(super) fn name_in_use_error(name: &str, node: u64) -> Status {
 pub(crate) fn redeem_token_command(request: &v1::JoinRequest) -> Result<Command, Status> {
     let country = request.country.as_str();
     if country.len() != 2 || !country.bytes().all(|byte| byte.is_ascii_uppercase()) {
-        return Err(Status::invalid_argument("country: two capital letters, as BR"));
+        return Err(localized_status(Code::InvalidArgument, Phrase("service-join-not-country")));
     }
     check_address(&request.peer_address)?;
     let node = NodeDescription {
@@ -137,7 +131,7 @@ pub(crate) fn join_response(
 ) -> Result<v1::JoinResponse, Status> {
     let node_id = NodeId(node_id);
     let row = nodes.iter().find(|(id, _)| *id == node_id).map(|(_, row)| row);
-    let row = row.ok_or_else(|| Status::unavailable("this node has not applied the join yet"))?;
+    let row = row.ok_or_else(|| localized_status(Code::Unavailable, Phrase("service-join-not-applied-yet")))?;
     let members = nodes.iter().filter(|(id, _)| *id != node_id).map(|(id, row)| v1::join_response::Seed {
         node_id: id.get(),
         peer_address: peer_address(seen, *id, &row.description),

@@ -86,7 +86,10 @@ impl JoinInvitations {
         let mut open = match all.remove(&*invite.key) {
             Some(open) => JoinInvitation { expires_at, invite, ..open },
             None if all.len() >= INVITATIONS_MAX => {
-                return Err(Status::resource_exhausted("too many invitations are open"));
+                return Err(localized_status(
+                    tonic::Code::ResourceExhausted,
+                    Phrase("service-join-too-many-invitations"),
+                ));
             }
             None => {
                 JoinInvitation { expires_at, next_call: now, invite, application: None, joined: None, delivered: false }
@@ -125,7 +128,7 @@ impl JoinInvitations {
             ApplyResponse { keyed: open.invite.keyed, site: open.invite.site.clone(), ..ApplyResponse::default() };
         let Some(node) = &application.node else { return Ok(answer) };
         if node.name != open.invite.name || application.encoded_len() > APPLICATION_BYTES_MAX {
-            return Err(Status::invalid_argument("the join request does not match the invitation"));
+            return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-join-differs-from-invitation")));
         }
         if *open.application.get_or_insert_with(|| application.clone()) != application {
             return Err(localized_status(tonic::Code::PermissionDenied, Phrase("service-invitation-used-already")));

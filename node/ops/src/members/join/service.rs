@@ -17,11 +17,11 @@ use plantao_proto::peer::v1;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
 use plantao_proto::rpc::peer::{Reply, call};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use prost::Message as _;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
-use tonic::{Request, Status};
+use tonic::{Code, Request, Status};
 
 #[derive(Clone)]
 pub struct JoinServer {
@@ -97,10 +97,7 @@ impl JoinServer {
 fn new_node_name<T>(request: &Request<T>) -> Reply<Slug> {
     match &peer_identity(request)?.identity {
         Identity::NewNode { name, .. } => Ok(name.clone()),
-        _ => Err(Status::permission_denied(
-            "only a certificate spiffe://<cluster>/node/new/<name> of the same name may join; \
-             issue one with `plantao pki issue --new-node <name>`",
-        )),
+        _ => Err(localized_status(Code::PermissionDenied, Phrase("service-join-needs-new-node-certificate"))),
     }
 }
 
@@ -119,10 +116,11 @@ impl rpc::peer::JoinService for JoinServer {
             && !convert::is_token_unspent(&**self.requests.state(), &token)
                 .map_err(|fault| error_to_status(&fault.into()))?
         {
-            return Err(localized_status(tonic::Code::FailedPrecondition, Phrase("service-token-unknown")));
+            return Err(localized_status(Code::FailedPrecondition, Phrase("service-token-unknown")));
         }
         let permit = self.call_back_permit.try_acquire();
-        let _one = permit.map_err(|_| Status::unavailable("a connection test to another node is running"))?;
+        let _one =
+            permit.map_err(|_| localized_status(Code::Unavailable, Phrase("service-join-other-test-running")))?;
         Ok(call_back::call_new_node(&peer_address, &word, caller).await)
     }
 
@@ -130,11 +128,8 @@ impl rpc::peer::JoinService for JoinServer {
         let name = new_node_name(&request)?;
         let message = request.into_inner();
         if name.as_str() != message.name {
-            return Err(Status::permission_denied(format!(
-                "the certificate is that of {name}, and the configuration says {}: issue one with \
-                 `plantao pki issue --new-node {}`",
-                message.name, message.name
-            )));
+            let why = text!("service-join-certificate-of-other-name", name, configured = message.name);
+            return Err(localized_status(Code::PermissionDenied, why));
         }
         self.redeem_token(message).await
     }
@@ -190,7 +185,7 @@ impl rpc::peer::JoinService for JoinServer {
         }
         self.requests.reload_keys_if_rotated().map_err(|fault| error_to_status(&fault.into()))?;
         let key = self.requests.keyring().export_root_key();
-        let key = key.map_err(|_| localized_status(tonic::Code::Unavailable, Phrase("store-key-sealed")))?;
+        let key = key.map_err(|_| localized_status(Code::Unavailable, Phrase("store-key-sealed")))?;
         tracing::info!(node = caller, "the root key was handed over");
         Ok(v1::FetchRootKeyResponse { root_key: key.to_vec().into() })
     }

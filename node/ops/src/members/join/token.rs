@@ -5,7 +5,9 @@ use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_rules::ops::members::CreateJoinToken;
 use plantao_node_rules::{ClusterTime, Command};
 use plantao_proto::admin::v1 as admin;
-use tonic::Status;
+use plantao_proto::refusal::localized_status;
+use plantao_text::Phrase;
+use tonic::{Code, Status};
 
 const TOKEN_LIFETIME_MS_DEFAULT: i64 = 3_600_000;
 const TOKEN_LIFETIME_MS_MAX: i64 = 7 * 24 * 3_600_000;
@@ -32,7 +34,7 @@ pub(crate) fn generate_join_token(
         asked => i64::try_from(asked).unwrap_or(i64::MAX),
     };
     if lifetime_ms > TOKEN_LIFETIME_MS_MAX {
-        return Err(Status::invalid_argument("lifetime_ms: at most 7 days"));
+        return Err(localized_status(Code::InvalidArgument, Phrase("service-join-token-lifetime")));
     }
     let bytes: [u8; 20] = random(entropy);
     let token = format!("plt-{}", data_encoding::HEXLOWER.encode(&bytes));

@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use crate::locked::Locked as _;
 use plantao_proto::peer::v1 as wire;
+use plantao_text::Phrase;
 use tokio::time::Instant;
 
 use crate::consensus::disk::space::DiskSpace;
@@ -45,11 +46,11 @@ pub enum DiskFault {
 
 impl DiskFault {
     /// Completes "the disk of centro …".
-    pub const fn describe(self) -> &'static str {
+    pub const fn describe(self) -> Phrase {
         match self {
-            Self::Full => "is full",
-            Self::Hangs => "hangs",
-            Self::Refuses => "refuses writes",
+            Self::Full => Phrase("raft-disk-is-full"),
+            Self::Hangs => Phrase("raft-disk-hangs"),
+            Self::Refuses => Phrase("raft-disk-refuses-writes"),
         }
     }
 

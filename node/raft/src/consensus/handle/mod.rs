@@ -27,7 +27,7 @@ use fitness::FitnessTracker;
 use leader_transfer::TransferState;
 use plantao_node_store::storage::metadata::level::FormatLevels;
 use plantao_node_types::cbor::DecodeError;
-use plantao_text::text;
+use plantao_text::{Phrase, text};
 use row_verification::VerificationTracker;
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -109,13 +109,13 @@ pub struct ConsensusParts<L, N> {
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The applier thread could not be started.
-    #[error("the thread that applies entries does not start")]
+    #[error("{}", Phrase("raft-start-no-thread"))]
     Thread(#[source] std::io::Error),
     /// Log, vote or state cannot be read, or do not fit together.
-    #[error("the replicated log cannot be started")]
+    #[error("{}", Phrase("raft-start-log"))]
     Raft(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// The cluster exists already.
-    #[error("this node belongs to a cluster already")]
+    #[error("{}", Phrase("raft-start-has-cluster"))]
     AlreadyInitialized,
 }
 

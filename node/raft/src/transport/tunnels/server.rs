@@ -21,6 +21,7 @@ use plantao_net::identity::{ClientRole, Identity};
 use plantao_net::transport::{Socket, Stream, tunnel};
 use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
 use plantao_proto::peer::v1::{Port, TunnelRequest, TunnelResponse};
+use plantao_text::{Phrase, Text};
 use std::io;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -81,7 +82,7 @@ impl TunnelSession {
             timeout(self.tunnels.detour_time_max(), tunnel::receive(&mut connection)).await??;
         let purpose = request.purpose.ok_or(io::ErrorKind::InvalidData)?;
         if let Err(refusal) = self.check_permission(&purpose) {
-            return send_tunnel_response(&mut connection, refusal).await;
+            return refuse_tunnel(&mut connection, refusal).await;
         }
         let callbacks = &self.tunnels.callbacks;
         let node = self.caller.identity.node_id().unwrap_or_default();
@@ -89,7 +90,7 @@ impl TunnelSession {
             match purpose {
                 Purpose::Open(open) => self.open(open, connection).await,
                 Purpose::Listen(listen) => {
-                    send_tunnel_response(&mut connection, "").await?;
+                    grant_tunnel(&mut connection).await?;
                     let registration = callbacks.register_control_connection(node, listen.process_id);
                     let Err(error) = control::serve_control_connection(connection, registration).await;
                     Err(error)
@@ -114,22 +115,22 @@ impl TunnelSession {
     async fn open(&self, open: Open, mut connection: Box<dyn Socket>) -> io::Result<()> {
         if Some(open.node_id) == self.own_node_id() {
             let Some(target) = self.targets.for_port(open.port()) else {
-                return send_tunnel_response(&mut connection, "that port is closed to other servers").await;
+                return refuse_tunnel(&mut connection, Phrase("raft-relay-port-closed")).await;
             };
-            send_tunnel_response(&mut connection, "").await?;
+            grant_tunnel(&mut connection).await?;
             target.accept_connection(Stream::Foreign(connection)).await;
             return Ok(());
         }
         let opening = self.tunnels.open_stream_without_relay(open.node_id, open.port());
         let Ok(Ok(far)) = timeout(self.tunnels.detour_time_max(), opening).await else {
-            return send_tunnel_response(&mut connection, "the relay does not reach that node").await;
+            return refuse_tunnel(&mut connection, Phrase("raft-relay-does-not-reach-node")).await;
         };
-        send_tunnel_response(&mut connection, "").await?;
+        grant_tunnel(&mut connection).await?;
         splice(Stream::Foreign(connection), far, || {}).await
     }
 
-    fn check_permission(&self, purpose: &Purpose) -> Result<(), &'static str> {
-        self.layer.check_certificate(&self.caller).map_err(|_| "the certificate is not valid any more")?;
+    fn check_permission(&self, purpose: &Purpose) -> Result<(), Phrase> {
+        self.layer.check_certificate(&self.caller).map_err(|_| Phrase("raft-relay-certificate-invalid"))?;
         let map = self.tunnels.map.borrow();
         authorize(&self.caller.identity, purpose, self.own_node_id(), |node| map.members.contains_key(&node))
     }
@@ -145,14 +146,14 @@ fn authorize(
     purpose: &Purpose,
     own_node: Option<u64>,
     is_member: impl Fn(u64) -> bool,
-) -> Result<(), &'static str> {
+) -> Result<(), Phrase> {
     // Two units often have the same private address, so a node may call itself.
     let is_peer = caller.node_id().is_some_and(|node| is_member(node) && Some(node) != own_node);
     let is_operator = caller.role() == Some(ClientRole::Operator);
     let is_permitted = match purpose {
         Purpose::Listen(_) | Purpose::Answer(_) => is_peer,
         Purpose::Open(_) if !is_peer && !is_operator => false,
-        Purpose::Open(open) if !is_member(open.node_id) => return Err("that node is not a member"),
+        Purpose::Open(open) if !is_member(open.node_id) => return Err(Phrase("raft-relay-not-member")),
         Purpose::Open(open) => match open.port() {
             Port::Peer => is_peer,
             Port::Page => is_peer && Some(open.node_id) == own_node,
@@ -160,12 +161,17 @@ fn authorize(
             Port::Unspecified => false,
         },
     };
-    if is_permitted { Ok(()) } else { Err("this certificate may not use the relay: it serves members and operators") }
+    if is_permitted { Ok(()) } else { Err(Phrase("raft-relay-not-permitted")) }
 }
 
-/// Sends the response to a tunnel request. An empty `refusal` grants the request.
-async fn send_tunnel_response(connection: &mut Box<dyn Socket>, refusal: &str) -> io::Result<()> {
-    timeout(DETOUR_TIME_MIN, tunnel::send(connection, &TunnelResponse { refusal: refusal.to_owned() })).await?
+async fn grant_tunnel(connection: &mut Box<dyn Socket>) -> io::Result<()> {
+    timeout(DETOUR_TIME_MIN, tunnel::send(connection, &TunnelResponse::default())).await?
+}
+
+async fn refuse_tunnel(connection: &mut Box<dyn Socket>, reason: Phrase) -> io::Result<()> {
+    let reason = Text::from(reason);
+    let response = TunnelResponse { refusal: reason.english(), refusal_text: Some((&reason).into()) };
+    timeout(DETOUR_TIME_MIN, tunnel::send(connection, &response)).await?
 }
 
 #[cfg(test)]
