@@ -103,6 +103,12 @@ await app.put(picture, 200);
 assert(bytes.equals((await app.send("GET", `Binary/${picture.id}`)).bytes));
 assert(JSON.parse((await app.send("GET", `Binary/${picture.id}?_format=json`)).text).data === bytes.toString("base64"));
 
+// An exam goes only into the chart of the person in its header.
+/** @param {string} name of ten characters */
+const exam = (name) => file(ana, "exame.dcm", "application/dicom", Buffer.concat([Buffer.alloc(128), Buffer.from(`DICM\x10\0\x10\0PN\x0a\0${name}`)]));
+assert.equal((await app.create(exam("DIAS^RUI  "), 422)).issue[0].details.coding[0].code, "PLT-9122");
+await app.create(exam("PRADO^ANA "));
+
 // No route exceeds a role or a unit.
 const workstation = await new Program("Recepção").admit({ perfil: "reception" });
 const reader = await new Program("Leitor").admit({ alcance: "rede", leitura: 1 });

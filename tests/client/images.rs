@@ -10,7 +10,7 @@ use plantao_client::images::{
 };
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Error, Id};
-use plantao_proto::public::v1::{ImageCommitted, MediaType, ReadImageRequest, UploadState};
+use plantao_proto::public::v1::{Demographics, ImageCommitted, MediaType, Patient, ReadImageRequest, UploadState};
 use std::fs::File;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -128,6 +128,33 @@ async fn a_second_client_resumes_an_interrupted_upload() {
     let put = put_image(&test_cluster.client("b", &[address], generous_policy()), &new, &content).await.unwrap();
     assert!(is_new_image(&put) && stored_bytes(&clinic, new.image_id) == content);
     assert_eq!(clinic.state.lock().unwrap().images.chunks_received, 9);
+}
+
+#[tokio::test]
+async fn an_upload_refuses_another_persons_exam_unless_the_client_ignores_the_header() {
+    let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
+    let address = test_cluster.serve(1, &clinic).await;
+    let cluster = test_cluster.client("a", &[address], generous_policy());
+    let register = |id: Id, name: &str| {
+        let demographics = Some(Demographics { name: name.to_owned(), ..Demographics::default() });
+        clinic.state.lock().unwrap().people.insert(id.to_wire(), Patient { demographics, ..Patient::default() });
+    };
+    let exam = Bytes::from([[0; 128].as_slice(), b"DICM\x10\0\x10\0PN\x08\0DIAS^RUI"].concat());
+    let rui = Id::from_bytes([8; 16]);
+    let of_rui = |nth| NewImage { patient_id: rui, ..new_image(nth) };
+    register(rui, "Rui Dias");
+    register(new_image(0).patient_id, "Helena Prado");
+
+    let related = cluster.for_related_files();
+    put_image(&related, &of_rui(1), &exam).await.unwrap();
+    // The next file of the same patient needs no read.
+    clinic.state.lock().unwrap().people.remove(&rui.to_wire());
+    put_image(&related, &of_rui(2), &exam).await.unwrap();
+    for client in [&cluster, &related, &cluster.accepting_provisional()] {
+        assert_eq!(put_image(client, &new_image(0), &exam).await.unwrap_err().code(), Some(9122));
+    }
+    assert_eq!(clinic.state.lock().unwrap().images.images.len(), 2);
+    put_image(&cluster.ignoring_dicom_patient(), &new_image(0), &exam).await.unwrap();
 }
 
 #[tokio::test]

@@ -113,6 +113,16 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             let terms = terms.collect::<Result<Vec<_>>>()?;
             let unit = ids::resolve_unit(&cluster, &args.unit).await?;
             let patient = ids::resolve_patient(&cluster, &args.patient).await?;
+            let client = cluster.client().for_related_files();
+            let inline = small
+                .zip(document.as_deref())
+                .and_then(|(path, content)| DocumentFile::from_inline_image(path, content));
+            if let Some(inline) = inline {
+                inline.check(session, &client, Some(patient)).await?;
+            }
+            for (_, form_file) in &terms {
+                form_file.check(session, &client, Some(patient)).await?;
+            }
             let header = session.write_header(&args.write)?;
             let object = header.new_object_id(Phrase("consent"), LabelKind::Consent, args.id.as_deref())?;
             let request = GrantConsentRequest {
@@ -133,7 +143,7 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
                 let mut form = form_file.to_new_document(Some(patient), unit, KIND_CONSENT_FORM);
                 form.consent_id = Some(object);
                 let timeout = PutOptions::default().stall_timeout;
-                let stored = Box::pin(file::store_document(session, &form_file, form, None, timeout)).await?;
+                let stored = Box::pin(file::store_document(session, &client, &form_file, form, None, timeout)).await?;
                 if let Some(request_id) = outbox_request_id(&stored) {
                     exit = session.print_provisional_notice(request_id);
                 } else if let Some(file) = stored.image.filter(|_| scan == Some(path)) {

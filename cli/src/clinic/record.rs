@@ -1,5 +1,6 @@
 //! `plantao record list|get|add|amend|withdraw`. A record's content is printed only on request, and then byte for byte.
 
+use super::file::DocumentFile;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::input::{self, DOCUMENT_BYTES_MAX};
@@ -161,6 +162,9 @@ async fn add_record(args: AddArgs, session: &Session) -> Result<Exit> {
     let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
     let unit = ids::resolve_unit(&cluster, &args.unit).await?;
     let patient = ids::resolve_patient(&cluster, &args.patient).await?;
+    if let Some(image) = DocumentFile::from_inline_image(&args.document, &document) {
+        image.check(session, cluster.client(), Some(patient)).await?;
+    }
     let header = session.write_header(&args.write)?;
     let object = header.new_object_id(Phrase("record"), LabelKind::Record, args.id.as_deref())?;
     let request = AddRecordRequest {
@@ -180,6 +184,12 @@ async fn amend_record(args: AmendArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let object = parse_record_id(&args.record)?;
     let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
+    if let Some(image) = DocumentFile::from_inline_image(&args.document, &document) {
+        let head = cluster.record(object, 0).await?.head.unwrap_or_default();
+        let patient =
+            Id::from_wire(&head.patient_id).map_err(|_| Failure::bad_response(Phrase("cli-id-missing-in-answer")))?;
+        image.check(session, cluster.client(), Some(patient)).await?;
+    }
     let header = session.write_header(&args.write)?;
     let request = AmendRecordRequest {
         header: None,

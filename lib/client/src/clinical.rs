@@ -10,6 +10,8 @@ pub const NO_KNOWN_ALLERGY: &str = "716186003";
 pub const UNKNOWN_DAY: &str = "unknown";
 /// Name suffixes that distinguish a person from a relative with the same name, without accents.
 pub const NAME_SUFFIXES: [&str; 8] = ["filho", "filha", "junior", "neto", "neta", "sobrinho", "sobrinha", "bisneto"];
+/// Name particles, which are no evidence because almost every name has them.
+pub const NAME_PARTICLES: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
 
 /// The code system of the International Patient Summary for absent or unknown data.
 const IPS: &str = "http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips";

@@ -19,8 +19,8 @@ use plantao_proto::public::v1;
 use plantao_proto::{imports, provisional};
 use plantao_text::{Phrase, text};
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Instant;
 use std::time::SystemTime;
 use tonic::metadata::{MetadataMap, MetadataValue};
@@ -203,6 +203,9 @@ struct ClusterState {
     clock: ClusterClock,
 }
 
+/// The patient whom the check of a file has read last.
+pub(crate) type LastPatient = Mutex<Option<(Id, v1::Demographics)>>;
+
 /// A client for a cluster. Its rpc methods are in [`crate::services`].
 #[derive(Clone)]
 pub struct Cluster {
@@ -216,6 +219,9 @@ pub struct Cluster {
     import: Option<Id>,
     /// The highest log index at which a write of this client was decided.
     written_index: Arc<AtomicU64>,
+    ignores_dicom_patient: bool,
+    /// Only a client from [`Self::for_related_files`] has this cache.
+    last_patient: Option<Arc<LastPatient>>,
 }
 
 impl fmt::Debug for Cluster {
@@ -309,6 +315,8 @@ impl Cluster {
             accepts_provisional: false,
             import: None,
             written_index: Arc::default(),
+            ignores_dicom_patient: false,
+            last_patient: None,
         }
     }
 
@@ -413,6 +421,31 @@ impl Cluster {
         let mut metadata = MetadataMap::new();
         metadata.insert(plantao_proto::person::PROGRAM_KEY, token.parse().ok()?);
         Some(self.with_caller_metadata(metadata))
+    }
+
+    pub(crate) fn has_token(&self) -> bool {
+        self.person.as_ref().is_some_and(|metadata| metadata.contains_key(plantao_proto::person::PROGRAM_KEY))
+    }
+
+    /// Returns a clone that stores a DICOM file even if its header names another person than the patient.
+    #[must_use]
+    pub fn ignoring_dicom_patient(&self) -> Self {
+        Self { ignores_dicom_patient: true, ..self.clone() }
+    }
+
+    pub(crate) fn ignores_dicom_patient(&self) -> bool {
+        self.ignores_dicom_patient
+    }
+
+    /// Returns a clone that reads a patient once for consecutive files of that patient, so that a CD does not add an audited read
+    /// for each image. The clone misses a later correction of the patient, so use it for one command or one form.
+    #[must_use]
+    pub fn for_related_files(&self) -> Self {
+        Self { last_patient: Some(Arc::default()), ..self.clone() }
+    }
+
+    pub(crate) fn last_patient(&self) -> Option<&LastPatient> {
+        self.last_patient.as_deref()
     }
 
     /// Returns a clone that opts in to provisional work on each call. The caller must then check

@@ -24,7 +24,7 @@ mod item_ids;
 mod labels;
 mod ledger;
 mod lost_titles;
-pub mod matching;
+mod matching;
 mod own_items;
 mod phases;
 mod read_back;

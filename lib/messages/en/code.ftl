@@ -1468,8 +1468,9 @@ code-SEVERAL_PATIENTS = the DICOM files of the folder name several patients; not
     .why = the command stores the whole folder in one chart, so another person's exam would end up there.
 
 code-OTHER_PATIENT = the DICOM header names another person; nothing was stored
-    .fix = check the patient; if the exam is theirs after all, repeat with --ignore-dicom-patient
-    .why = the CLI compares the patient in the DICOM file with the chosen patient, so that no exam goes into the wrong chart.
+    .fix = check the patient; if the exam is theirs after all, store it with plantao image put --ignore-dicom-patient
+    .why = Plantão compares the patient in the DICOM file with the chosen patient, so that no exam goes into the wrong chart.
+    .advice = check the patient, or correct the header
 
 code-NOT_AN_IMAGE = the file is not a JPEG, PNG, WebP, HEIC, TIFF, BMP or DICOM
     .fix = convert the image to JPEG or PNG; to store a document: plantao file put

@@ -1474,8 +1474,9 @@ code-SEVERAL_PATIENTS = os arquivos DICOM da pasta são de mais de um paciente; 
     .why = o comando guarda a pasta inteira em um só prontuário, e o exame de outra pessoa iria junto.
 
 code-OTHER_PATIENT = o cabeçalho DICOM indica outra pessoa; nada foi guardado
-    .fix = confira o paciente; se o exame é mesmo dele, repita com --ignore-dicom-patient
-    .why = a CLI compara o paciente do arquivo DICOM com o paciente escolhido, para que nenhum exame entre no prontuário errado.
+    .fix = confira o paciente; se o exame é mesmo dele, guarde-o com plantao image put --ignore-dicom-patient
+    .why = o Plantão compara o paciente do arquivo DICOM com o paciente escolhido, para que nenhum exame entre no prontuário errado.
+    .advice = confira o paciente ou corrija o cabeçalho
 
 code-NOT_AN_IMAGE = o arquivo não é JPEG, PNG, WebP, HEIC, TIFF, BMP nem DICOM
     .fix = converta a imagem em JPEG ou PNG; para guardar um documento: plantao file put

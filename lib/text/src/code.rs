@@ -31,6 +31,7 @@ pub const fn client_remedy(code: u32) -> Phrase {
         INVALID_VALUE => Phrase("code-INVALID_VALUE.advice"),
         MALFORMED_REQUEST => Phrase("code-MALFORMED_REQUEST.advice"),
         TOO_STALE => Phrase("code-TOO_STALE.advice"),
+        OTHER_PATIENT => Phrase("code-OTHER_PATIENT.advice"),
         _ => remedy(code),
     }
 }

@@ -65,6 +65,7 @@ pub(super) fn check_image_commands(site: &SimulatedSite, cli: &str) {
     a_photograph_has_the_cameras_date_unless_it_is_stored_already(&image_cli);
     scanner_formats_are_accepted_and_others_get_advice(&image_cli);
     dicom_cd_is_accepted_only_for_its_own_patient(&image_cli);
+    no_other_command_stores_another_persons_exam(&image_cli);
     an_imported_photograph_without_a_consent_is_for_treatment_only(&image_cli);
 }
 
@@ -131,6 +132,29 @@ fn dicom_cd_is_accepted_only_for_its_own_patient(image_cli: &ImageCli<'_>) {
     image_cli.write("coded", &dicom_exam("Samples^US12"));
     image_cli.put("--kind cd coded", 0, "não confirma");
     assert_eq!(image_cli.stored_values("cd", "media_type"), ["application/dicom"; 3]);
+}
+
+fn no_other_command_stores_another_persons_exam(image_cli: &ImageCli<'_>) {
+    let add = "record add --id exame --patient helena --unit centro --kind exame --document";
+    image_cli.assert_exits(&format!("{add} cd/2/IM1"), 6, "PLT-9122");
+    image_cli.assert_exits(&format!("{add} cd/1/IM1"), 0, "");
+    let stored = || {
+        [("file", "files"), ("consent", "consents")]
+            .map(|(command, key)| image_cli.list(&format!("{command} list --patient helena"), key).len())
+    };
+    let before = stored();
+    let grant = "consent grant --patient helena --unit centro --purpose treatment --from 2026-01-01";
+    for command in [
+        "file put --patient helena --kind report",
+        "record amend exame --seen-version 1 --reason troca --document",
+        format!("{grant} --term").as_str(),
+        format!("{grant} --document").as_str(),
+    ] {
+        image_cli.assert_exits(&format!("{command} cd/2/IM1"), 6, "PLT-9122");
+    }
+    assert_eq!(stored(), before);
+    image_cli.assert_exits("file put --patient helena --kind report cd/1/IM1", 0, "");
+    image_cli.assert_exits("file put --patient helena --kind report coded", 0, "não confirma");
 }
 
 fn an_imported_photograph_without_a_consent_is_for_treatment_only(image_cli: &ImageCli<'_>) {

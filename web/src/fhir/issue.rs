@@ -167,6 +167,10 @@ fn unknown_outcome() -> FhirError {
 impl From<PutError> for FhirError {
     fn from(error: PutError) -> Self {
         match error {
+            PutError::Call(error) if error.code() == Some(code::OTHER_PATIENT) => {
+                Self::new(422, "the DICOM header names another person", "check the subject, or correct the header")
+                    .with_code(code::OTHER_PATIENT)
+            }
             PutError::Call(error) => Self::from(error).with_404_as_422(),
             PutError::Waiting { .. } => unknown_outcome(),
             _ => Self::new(422, error.to_string(), "send the whole file"),

@@ -20,13 +20,10 @@ use axum::extract::{FromRequest, Request};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use plantao_client::Id;
-use plantao_client::images::{self, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions, SourceError};
-use plantao_client::services::LOCAL;
-use plantao_import::matching::dicom_header;
-use plantao_import::matching::dicom_header::HeaderMatch;
+use plantao_client::images::{self, CheckError, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions};
 use plantao_import_read::Moment;
 use plantao_net::id::{LabelKind, id_for_label};
-use plantao_proto::public::v1::{GetPatientRequest, ImageCommitted};
+use plantao_proto::public::v1::ImageCommitted;
 use plantao_text::code;
 use std::io;
 use std::path::Path;
@@ -98,6 +95,7 @@ impl UnreadBody {
         check_free_space(&http.app.options.dir, bytes).map_err(form::disk_full_problem)?;
         let form = form::read_multipart(self.body, boundary, &http.app.options.dir).await?;
         req.http.fields = FormFields::parse(form.texts.as_bytes(), req.http.head.uri.query().unwrap_or_default());
+        req.client = req.client.for_related_files();
         Ok(UploadedFiles { all: form.files, slots })
     }
 }
@@ -162,33 +160,22 @@ impl UploadedFile {
         Ok(move |description: &str| id_for_label(LabelKind::Image, &format!("{form} {digest:?} {description}")))
     }
 
-    /// Refuses a file that storing would refuse, and another patient's exam, so that a form can check all files before it saves
-    /// any. Returns the name in a DICOM header if the header neither confirms nor contradicts the patient.
+    /// Refuses a file that storing would refuse, so that a form can check all files before it saves any.
+    /// Returns the name in a DICOM header if the header neither confirms nor contradicts the patient.
     pub(crate) async fn check_storable(
         &self,
         req: &StaffRequest,
         store_as: StoreAs,
     ) -> Result<Option<String>, Problem> {
         let _permit = acquire_permit(req).await?;
-        let source = Arc::clone(&self.source);
-        let read = move || -> Result<_, PutError> {
-            let head =
-                source.read(0, source.bytes().min(images::HEAD_BYTES as u64) as usize).map_err(SourceError::from)?;
-            match images::detect(&head) {
-                _ if head.is_empty() => Err(PutError::Empty),
-                None if store_as == StoreAs::Image => Err(PutError::UnknownType),
-                _ if images::is_truncated(&*source).map_err(SourceError::from)? => Err(PutError::CutShort),
-                _ => Ok(dicom_header::read_header_patient(&*source)),
-            }
-        };
-        let header = tokio::task::spawn_blocking(read).await.map_err(form::incomplete_upload_problem)??;
-        let (Some(header), Ok(patient_id)) = (header, req.http.fields.id("paciente")) else { return Ok(None) };
-        let request = GetPatientRequest { read: Some(LOCAL), patient_id, version: 0 };
-        let patient = req.client.get_patient(request).await?.patient.unwrap_or_default();
-        match HeaderMatch::compare(&header, &patient.combined.or(patient.demographics).unwrap_or_default()) {
-            HeaderMatch::Same => Ok(None),
-            HeaderMatch::Unconfirmed => Ok(Some(header.name).filter(|name| !name.is_empty())),
-            HeaderMatch::Other => {
+        if store_as == StoreAs::Image {
+            images::image_type(&self.source).await?;
+        }
+        let patient: Option<Id> = req.http.fields.optional("paciente")?;
+        match req.client.check_file(&self.source, patient).await {
+            Ok(checked) => Ok(checked.unconfirmed.map(|header| header.name).filter(|name| !name.is_empty())),
+            Err(CheckError::Put(error)) => Err(error.into()),
+            Err(CheckError::OtherPatient(header)) => {
                 let what = format!(
                     "O cabeçalho deste exame é de outra pessoa: {}",
                     if header.name.is_empty() { "o CPF é outro" } else { &header.name }

@@ -2,13 +2,16 @@
 
 use super::{file_id, view};
 use crate::clinic::image::files::{modified_ms, plain_file_metadata};
-use crate::clinic::image::{TransferProgress, check_kind, outbox_request_id, pick_consent, upload_failure};
+use crate::clinic::image::{
+    TransferProgress, check_kind, outbox_request_id, pick_consent, upload_failure, warn_of_unconfirmed_patient,
+};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::output::files::read_failure;
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
 use clap::{ArgGroup, Args};
+use plantao_client::Cluster;
 use plantao_client::images::{
     self, FileSource, IMAGE_BYTES_MAX, ImageSource, KIND_CONSENT_FORM, NewDocument, PutError, PutOptions,
     UploadProgress,
@@ -16,6 +19,7 @@ use plantao_client::images::{
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
 use plantao_text::{Phrase, code};
+use prost::bytes::Bytes;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -49,7 +53,7 @@ pub(crate) struct PutArgs {
     wait: u64,
 }
 
-/// An open file that can become a document.
+/// An open file that can become a document, or the content of a record or a consent.
 pub(crate) struct DocumentFile {
     path: PathBuf,
     source: Arc<dyn ImageSource>,
@@ -64,6 +68,22 @@ impl DocumentFile {
         }
         let source = Arc::new(File::open(path).and_then(FileSource::new).map_err(read_failure(path))?);
         Ok(Self { path: path.to_owned(), source, changed_ms: modified_ms(&metadata) })
+    }
+
+    /// Wraps the content of a record or a consent for [`Self::check`], because no upload checks such content. Returns `None` unless
+    /// the content is an image.
+    pub(crate) fn from_inline_image(path: &Path, content: &[u8]) -> Option<Self> {
+        images::detect(content)?;
+        Some(Self { path: path.to_owned(), source: Arc::new(Bytes::copy_from_slice(content)), changed_ms: 0 })
+    }
+
+    /// Asks the client library whether the file may be stored, and warns if its header does not confirm the patient.
+    pub(crate) async fn check(&self, session: &Session, cluster: &Cluster, patient: Option<Id>) -> Result<()> {
+        let checked = cluster.check_file(&self.source, patient).await;
+        if checked.map_err(|error| upload_failure(&self.path, error.into()))?.unconfirmed.is_some() {
+            warn_of_unconfirmed_patient(&self.path, session);
+        }
+        Ok(())
     }
 
     /// Describes the document for this file. [`store_document`] assigns the id.
@@ -116,7 +136,10 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit> {
     if let Some((consent, patient)) = args.consent.as_deref().zip(patient) {
         document.consent_id = Some(resolve_consent(&calls, patient, consent).await?);
     }
-    let committed = store_document(session, &file, document, explicit_id, Duration::from_secs(args.wait)).await?;
+    let cluster = calls.client().for_related_files();
+    file.check(session, &cluster, patient).await?;
+    let timeout = Duration::from_secs(args.wait);
+    let committed = store_document(session, &cluster, &file, document, explicit_id, timeout).await?;
     session.out.print_report(&view::put_report(session.out.lang, &args.path, &committed))?;
     Ok(outbox_request_id(&committed).map_or(Exit::Done, |request_id| session.print_provisional_notice(request_id)))
 }
@@ -137,12 +160,12 @@ async fn resolve_consent(calls: &ClusterCalls, patient: Id, text: &str) -> Resul
 /// Stores a document, with a progress bar. Without `own_id`, uses the first derived id that is free or holds the same file.
 pub(crate) async fn store_document(
     session: &Session,
+    cluster: &Cluster,
     file: &DocumentFile,
     mut document: NewDocument,
     explicit_id: Option<Id>,
     timeout: Duration,
 ) -> Result<v1::ImageCommitted> {
-    let calls = session.cluster()?;
     // With the digest in its intent, an upload that was interrupted cannot be continued with another file.
     let sha256 = images::digest(&file.source).await.map_err(|error| upload_failure(&file.path, error.into()))?;
     let options = PutOptions { stall_timeout: timeout, sha256: Some(sha256), ..PutOptions::default() };
@@ -152,7 +175,7 @@ pub(crate) async fn store_document(
     let stored = loop {
         document.id = explicit_id.unwrap_or_else(|| file.derive_id(&document, nth));
         let tell = |progress: UploadProgress| bar.show(session, 0, &progress);
-        match calls.client().put_document(&document, Arc::clone(&file.source), &options, tell).await {
+        match cluster.put_document(&document, Arc::clone(&file.source), &options, tell).await {
             Err(error) if is_taken(&error) && explicit_id.is_none() && nth < ID_CANDIDATES_MAX => nth += 1,
             stored => break stored,
         }

@@ -1,10 +1,8 @@
-//! Compares the patients that DICOM headers name with each other, and with the patient of the chart.
+//! Compares the patients that DICOM headers name with each other.
 
 use super::files::{FileSelection, InputFile};
 use crate::failure::{Failure, Result};
-use plantao_import::matching::dicom_header::{HeaderMatch, have_different_patient_codes, match_header};
-use plantao_import_read::PatientRef;
-use plantao_proto::public::v1::Demographics;
+use plantao_client::images::{HeaderMatch, HeaderPatient, have_different_patient_codes, match_header};
 
 /// Each header is compared with at most this many distinct earlier headers. One person's name has few people.
 const SPELLINGS_MAX: usize = 100;
@@ -12,12 +10,12 @@ const SPELLINGS_MAX: usize = 100;
 /// Refuses folders whose files name several patients. On a CD with an index, two different patient codes also count as two
 /// patients.
 pub(super) fn check_one_patient(selection: &FileSelection) -> Result<()> {
-    let mut people: Vec<(&InputFile, &PatientRef)> = Vec::new();
+    let mut people: Vec<(&InputFile, &HeaderPatient)> = Vec::new();
     for file in selection.files.iter().filter(|file| file.is_in_folder) {
         let Some(who) = file.header.as_ref().filter(|who| people.iter().all(|(_, known)| known != who)) else {
             continue;
         };
-        let is_another = |known: &PatientRef| match match_header(who, known).min(match_header(known, who)) {
+        let is_another = |known: &HeaderPatient| match match_header(who, known).min(match_header(known, who)) {
             HeaderMatch::Same => false,
             HeaderMatch::Unconfirmed => !selection.indexes.is_empty() && have_different_patient_codes(known, who),
             HeaderMatch::Other => true,
@@ -30,21 +28,4 @@ pub(super) fn check_one_patient(selection: &FileSelection) -> Result<()> {
         }
     }
     Ok(())
-}
-
-/// Refuses a file that clearly belongs to another person. Returns the first file whose header does not confirm the patient.
-pub(super) fn check_headers_match_patient<'a>(
-    files: &'a [InputFile],
-    patient: &Demographics,
-) -> Result<Option<&'a InputFile>> {
-    let mut unconfirmed = None;
-    for file in files {
-        let Some(header) = &file.header else { continue };
-        match HeaderMatch::compare(header, patient) {
-            HeaderMatch::Other => return Err(Failure::OtherPatient { path: file.path.clone() }),
-            HeaderMatch::Same => {}
-            HeaderMatch::Unconfirmed => unconfirmed = unconfirmed.or(Some(file)),
-        }
-    }
-    Ok(unconfirmed)
 }

@@ -2,8 +2,8 @@
 
 use crate::failure::{Failure, Result};
 use crate::output::files::read_failure;
-use plantao_client::images::{HEAD_BYTES, detect};
-use plantao_import_read::{Moment, PatientRef};
+use plantao_client::images::{FileSource, HEAD_BYTES, HeaderPatient, detect, read_header_patient};
+use plantao_import_read::Moment;
 use plantao_proto::public::v1::MediaType;
 use plantao_text::{Phrase, text};
 use std::fs::{self, File};
@@ -25,7 +25,7 @@ pub(super) struct InputFile {
     /// The time at which the camera or the device took the image.
     pub(super) taken_at: Option<Moment>,
     /// The patient that the file's DICOM header names.
-    pub(super) header: Option<PatientRef>,
+    pub(super) header: Option<HeaderPatient>,
     pub(super) media_type: MediaType,
     /// The command names a directory above the file, and not the file itself.
     pub(super) is_in_folder: bool,
@@ -117,7 +117,9 @@ fn inspect_file(path: &Path) -> Result<InputFile> {
         // The upload reports a damaged file.
         _ => plantao_import_read::read_image_file(&name, File::open(path).map_err(read_failure(path))?).ok(),
     };
-    let (taken_at, header) = content.map(|content| (content.taken, content.patient)).unwrap_or_default();
+    let taken_at = content.and_then(|content| content.taken);
+    let source = File::open(path).and_then(FileSource::new);
+    let header = source.and_then(|source| read_header_patient(&source)).map_err(read_failure(path))?;
     let bytes = metadata.len();
     let modified_ms = modified_ms(&metadata);
     Ok(InputFile { path: path.to_owned(), bytes, modified_ms, taken_at, header, media_type, is_in_folder: false })

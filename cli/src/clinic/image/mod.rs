@@ -8,7 +8,6 @@ pub(crate) mod view;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::session::calls::ClusterCalls;
 use crate::session::names::Names;
 use crate::session::options::PatientListOptions;
 use crate::session::{Session, ids};
@@ -17,8 +16,10 @@ use clap::{Args, Subcommand};
 use files::{FileSelection, InputFile, select_files};
 use futures_util::StreamExt;
 use indicatif::ProgressBar;
+use plantao_client::Cluster;
 use plantao_client::images::{
-    self, FileSource, NewImage, OverwritePolicy, PutError, PutOptions, ReadError, UploadProgress, first_upload_id,
+    self, CheckError, FileSource, ImageSource, NewImage, OverwritePolicy, PutError, PutOptions, ReadError,
+    UploadProgress, first_upload_id,
 };
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1;
@@ -229,9 +230,11 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit> {
             .and_then(|one| Id::from_wire(&one.unit_id).ok())
             .ok_or_else(|| Failure::NotFound { what: Phrase("consent"), text: args.consent.clone() })?,
     };
-    if !args.ignore_dicom_patient {
-        check_dicom_patient(&calls, patient, &files, session).await?;
+    let mut cluster = calls.client().for_related_files();
+    if args.ignore_dicom_patient {
+        cluster = cluster.ignoring_dicom_patient();
     }
+    check_exams(&cluster, patient, &files, session).await?;
     for index in &indexes {
         session.hint(text!("image-index-left-out", path = index.display()));
     }
@@ -253,8 +256,7 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit> {
         };
         images.push(common.to_new_image(file, placed, args.keep_names));
     }
-    let cluster = calls.client();
-    let (common, bar) = (&common, &bar);
+    let (cluster, common, bar) = (&cluster, &common, &bar);
     let uploads = files.iter().zip(&images).enumerate().map(|(nth, (file, image))| async move {
         let done = upload_image(cluster, common, file, image, |progress| bar.show(session, nth, &progress));
         let result = Box::pin(done).await;
@@ -270,17 +272,31 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit> {
     report_uploads(puts, &skipped, started.elapsed(), session)
 }
 
-/// Reading the patient is audited, so it happens only if a DICOM header names a patient.
-async fn check_dicom_patient(calls: &ClusterCalls, patient: Id, files: &[InputFile], session: &Session) -> Result<()> {
-    if files.iter().all(|file| file.header.is_none()) {
-        return Ok(());
+/// Checks all exams before the first upload, so that the command stores nothing if one of them is another person's.
+async fn check_exams(cluster: &Cluster, patient: Id, files: &[InputFile], session: &Session) -> Result<()> {
+    let mut unconfirmed = None;
+    for file in files {
+        if file.header.is_none() {
+            continue;
+        }
+        let source = open_source(file).map_err(|error| upload_failure(&file.path, error))?;
+        match cluster.check_file(&source, Some(patient)).await {
+            Ok(checked) => unconfirmed = unconfirmed.or(checked.unconfirmed.and(Some(file))),
+            Err(error @ (CheckError::OtherPatient(_) | CheckError::Put(PutError::Call(_)))) => {
+                return Err(upload_failure(&file.path, error.into()));
+            }
+            // A damaged file does not stop the others. Its upload reports it.
+            Err(CheckError::Put(_)) => {}
+        }
     }
-    let (_, registration) = calls.patient(patient, 0).await?;
-    let person = registration.combined.or(registration.demographics).unwrap_or_default();
-    if let Some(file) = dicom_headers::check_headers_match_patient(files, &person)? {
-        session.hint(text!("image-unconfirmed-patient", path = file.path.display()));
+    if let Some(file) = unconfirmed {
+        warn_of_unconfirmed_patient(&file.path, session);
     }
     Ok(())
+}
+
+pub(super) fn warn_of_unconfirmed_patient(path: &Path, session: &Session) {
+    session.hint(text!("image-unconfirmed-patient", path = path.display()));
 }
 
 fn report_uploads(mut puts: Vec<UploadResult>, skipped: &[PathBuf], took: Duration, session: &Session) -> Result<Exit> {
@@ -316,15 +332,19 @@ fn report_uploads(mut puts: Vec<UploadResult>, skipped: &[PathBuf], took: Durati
 }
 
 async fn upload_image(
-    cluster: &plantao_client::Cluster,
+    cluster: &Cluster,
     common: &SharedImageFields,
     file: &InputFile,
     image: &NewImage,
     on_progress: impl FnMut(UploadProgress),
 ) -> Result<v1::ImageCommitted, PutError> {
+    let source = open_source(file)?;
+    cluster.put_image_with(image, source, &common.options, on_progress).await
+}
+
+fn open_source(file: &InputFile) -> Result<Arc<dyn ImageSource>, PutError> {
     let opened = std::fs::File::open(&file.path).and_then(FileSource::new);
-    let source = opened.map_err(images::SourceError::Read)?;
-    cluster.put_image_with(image, Arc::new(source), &common.options, on_progress).await
+    Ok(Arc::new(opened.map_err(images::SourceError::Read)?))
 }
 
 impl SharedImageFields {
@@ -350,6 +370,9 @@ impl SharedImageFields {
 /// Converts the upload error of a command's only image into the command's failure.
 pub(super) fn upload_failure(path: &Path, error: PutError) -> Failure {
     match error {
+        PutError::Call(error) if error.code() == Some(code::OTHER_PATIENT) => {
+            Failure::OtherPatient { path: path.to_owned() }
+        }
         PutError::Call(error) => Failure::from(error),
         PutError::CutShort => Failure::FileTruncated { path: path.to_owned() },
         PutError::UnknownType => Failure::NotAnImage { path: path.to_owned() },

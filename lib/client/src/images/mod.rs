@@ -8,10 +8,12 @@
 //! read   ReadImage ─► writer; a cut ─► ReadImage from where it stopped, elsewhere
 //! save   read ─► temporary file ─► SHA-256 right? ─► its name
 //! ```
-//! The node enforces the rules about consents and types. No id is derived from a person's name: ids use only data that
-//! the cluster stores unencrypted anyway.
+//! Each upload begins with `check`, which refuses a truncated file and another person's exam. The node enforces the rules about
+//! consents and types. No id is derived from a person's name: ids use only data that the cluster stores unencrypted anyway.
 
 mod calls;
+mod check;
+mod header_match;
 mod outbox;
 mod outcome;
 mod progress;
@@ -21,7 +23,10 @@ mod source;
 mod truncation;
 mod uploader;
 
+pub use check::{CheckError, CheckedFile, image_type, read_header_patient};
+pub use header_match::{HeaderMatch, have_different_patient_codes, match_header};
 pub use outcome::{PutError, PutOptions, UploadProgress};
+pub use plantao_formats::dicom_header::HeaderPatient;
 pub use plantao_net::media_type::{HEAD_BYTES, detect, document_extension, extension, from_mime_type, mime_type};
 pub use put::{KIND_CONSENT_FORM, NO_CONSENT, NewDocument, NewImage};
 pub use read::{OverwritePolicy, ReadError};

@@ -1,10 +1,11 @@
-//! Stores an image or a document: checks what can be checked here, and hands the file to the `uploader`.
+//! Stores an image or a document: passes the file through `check`, and hands it to the `uploader`.
 
+use super::check::{check_size, image_type};
+use super::first_upload_id;
 use super::outcome::{PutError, PutOptions, UploadProgress};
 use super::progress::with_progress;
 use super::source::{HashingReader, ImageSource};
 use super::uploader::FileDescription;
-use super::{IMAGE_BYTES_MAX, detect, first_upload_id};
 use crate::connect::Cluster;
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
@@ -82,6 +83,8 @@ impl Cluster {
     /// After an interruption the upload resumes on any node. A new call with the same ids also resumes the upload, or finds the
     /// image already stored. At most three chunks are in memory.
     ///
+    /// The upload refuses every file that [`Self::check_file`] refuses.
+    ///
     /// If the client accepts provisional work, the file may only be in an outbox, as `Image::provisional` shows.
     ///
     /// # Errors
@@ -93,14 +96,11 @@ impl Cluster {
         options: &PutOptions,
         on_progress: impl FnMut(UploadProgress),
     ) -> Result<v1::ImageCommitted, PutError> {
-        let source = check_source_size(source)?;
         let media_type = match image.media_type {
-            v1::MediaType::Unspecified => detect(&source.read_head().await?).ok_or(PutError::UnknownType)?,
+            v1::MediaType::Unspecified => image_type(&source).await?,
             media_type => media_type,
         };
-        if !options.is_already_stored && source.is_truncated().await? {
-            return Err(PutError::CutShort);
-        }
+        let source = self.checked_reader(source, Some(image.patient_id), options).await?;
         let description = v1::BeginUploadRequest {
             patient_id: image.patient_id.to_wire(),
             unit_id: image.unit_id.to_wire(),
@@ -129,10 +129,7 @@ impl Cluster {
         options: &PutOptions,
         on_progress: impl FnMut(UploadProgress),
     ) -> Result<v1::ImageCommitted, PutError> {
-        let source = check_source_size(source)?;
-        if !options.is_already_stored && source.is_truncated().await? {
-            return Err(PutError::CutShort);
-        }
+        let source = self.checked_reader(source, document.patient_id, options).await?;
         let description = v1::BeginUploadRequest {
             patient_id: document.patient_id.map(Id::to_wire).unwrap_or_default(),
             unit_id: document.unit_id.to_wire(),
@@ -148,12 +145,18 @@ impl Cluster {
         let file = FileDescription { id: document.id, first_upload: first_upload_id(document.id), description };
         with_progress(on_progress, |progress_sender| self.put_file(file, source, options, progress_sender)).await
     }
-}
 
-fn check_source_size(source: Arc<dyn ImageSource>) -> Result<HashingReader, PutError> {
-    match source.bytes() {
-        0 => Err(PutError::Empty),
-        bytes if bytes > IMAGE_BYTES_MAX => Err(PutError::TooLarge { bytes }),
-        _ => Ok(HashingReader::new(source)),
+    async fn checked_reader(
+        &self,
+        source: Arc<dyn ImageSource>,
+        patient: Option<Id>,
+        options: &PutOptions,
+    ) -> Result<HashingReader, PutError> {
+        if options.is_already_stored {
+            check_size(&*source)?;
+        } else {
+            self.check_file(&source, patient).await?;
+        }
+        Ok(HashingReader::new(source))
     }
 }

@@ -84,7 +84,7 @@ impl From<io::Error> for SourceError {
 
 /// Reads a source in chunks and hashes each byte once. At most one chunk is in memory.
 pub(super) struct HashingReader {
-    pub(super) source: Arc<dyn ImageSource>,
+    source: Arc<dyn ImageSource>,
     /// The size of the source when it was opened.
     bytes: u64,
     /// `None` while a worker thread holds the hasher.

@@ -13,12 +13,10 @@
 //! A copy that was allocated first and filled later ends in zeros; in a JPEG or PNG these hold no end marker either.
 //! BigTIFF, compressed bitmaps and a deflated DICOM file are not judged.
 
-use super::source::{HashingReader, SourceError, run_blocking};
 use super::{HEAD_BYTES, ImageSource, detect};
 use plantao_formats::dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH};
 use plantao_proto::public::v1::MediaType;
 use std::io;
-use std::sync::Arc;
 
 const BLOCK_BYTES: u64 = 64 << 10;
 const JPEG_END: &[u8] = b"\xff\xd9";
@@ -255,13 +253,6 @@ impl BlockReader<'_> {
             }
             offset += block.len() as u64;
         }
-    }
-}
-
-impl HashingReader {
-    pub(super) async fn is_truncated(&self) -> Result<bool, SourceError> {
-        let source = Arc::clone(&self.source);
-        run_blocking(move || Ok(is_truncated(&*source)?)).await
     }
 }
 

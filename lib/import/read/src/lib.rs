@@ -30,7 +30,7 @@ pub use inventory::OpenError;
 pub use inventory::layouts::CARRIED_FILE;
 pub use item::*;
 pub use limits::ExportLimits;
-pub use media::{patient_in_header, read_image_file};
+pub use media::read_image_file;
 pub use outline::*;
 pub use plantao_import_items::*;
 pub use scratch::scratch_directory;

@@ -72,7 +72,7 @@ impl ImportClient {
         let request = v1::CompareItemsRequest { read: Some(read), ..Default::default() };
         let answer = cluster.compare_items(request).await?;
         let id = Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness)?;
-        let writer = cluster.for_import(id);
+        let writer = cluster.for_import(id).for_related_files();
         Ok(Self {
             options,
             batcher: WriteBatcher::start(writer.clone()),

@@ -2,7 +2,6 @@
 
 pub(crate) mod chart_lookup;
 pub(crate) mod decisions;
-pub mod dicom_header;
 pub(crate) mod event_titles;
 pub(crate) mod identity;
 pub(crate) mod incoming_patient;

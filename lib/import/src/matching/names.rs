@@ -1,10 +1,8 @@
 //! Compares two written names. Accents, letter case, punctuation and particles such as "da" are ignored.
 
-use plantao_client::clinical::NAME_SUFFIXES;
+use plantao_client::clinical::{NAME_PARTICLES, NAME_SUFFIXES};
 use plantao_net::normalize::fold_case_and_accents;
 
-/// Name particles, which are no evidence because almost every name has them.
-pub(super) const PARTICLES: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
 const COURTESY_TITLES: [&str; 3] = ["sr", "sra", "srta"];
 /// A longer word before a full stop is the end of a sentence, not an abbreviation.
 const ABBREVIATION_CHARS_MAX: usize = 4;
@@ -47,7 +45,7 @@ fn words_of(folded: &str) -> Vec<String> {
         ("", _) => None,
         ("jr", _) => Some("junior".to_owned()),
         ("mª", _) => Some("maria".to_owned()),
-        (bare, false) if PARTICLES.contains(&bare) => None,
+        (bare, false) if NAME_PARTICLES.contains(&bare) => None,
         (bare, _) if COURTESY_TITLES.contains(&bare) => None,
         (bare, has_stop) if bare.chars().count() <= if has_stop { ABBREVIATION_CHARS_MAX } else { 1 } => {
             Some(format!("{bare}."))
@@ -152,7 +150,7 @@ pub(super) fn has_mistyped_last_name(one: &str, other: &str) -> bool {
 /// Whether a text begins or ends with a particle, which can only occur inside a name.
 pub(super) fn has_particle_at_edge(text: &str) -> bool {
     let text = fold_case_and_accents(text);
-    [text.split(' ').next(), text.rsplit(' ').next()].into_iter().flatten().any(|word| PARTICLES.contains(&word))
+    [text.split(' ').next(), text.rsplit(' ').next()].into_iter().flatten().any(|word| NAME_PARTICLES.contains(&word))
 }
 
 #[cfg(test)]

@@ -124,7 +124,7 @@ impl ImportRun<'_> {
         let (patient, unit) = match &file.owner {
             AttachmentOwner::Unit(mention) => (None, self.resolve_unit(position, Some(mention))?),
             owner => {
-                let header = content.patient.as_ref().filter(|_| file.sha256.is_none());
+                let header = content.patient.as_ref().filter(|_| !ignores_dicom_patient(&file));
                 let resolved = self.resolve_owner_chart(position, owner, header).await;
                 let marker = || self.labels.marker_label("file", &[&content.sha256]);
                 let chart = match resolved {
@@ -407,11 +407,13 @@ impl ImportRun<'_> {
 
 impl Upload {
     async fn send(self, client: &ImportClient, kind: Tally) -> ItemOutcome {
+        let ignores_header = ignores_dicom_patient(&self.file);
         let source: Arc<dyn ImageSource> = match self.content.body {
             AttachmentBody::Memory(bytes) => Arc::new(bytes),
             AttachmentBody::File(file) => Arc::new(FileSource::new(file).map_err(|_| Fault::NoFile)?),
         };
         let Some(writer) = client.cluster_for_writes().await? else { return Ok(ItemChange::New) };
+        let writer = if ignores_header { writer.ignoring_dicom_patient() } else { writer.clone() };
         let options = PutOptions {
             sha256: Some(self.content.sha256),
             is_already_stored: self.earlier_upload.is_some(),
@@ -446,6 +448,12 @@ impl Upload {
         client.track_unanswered_calls(if let Err(PutError::Call(error)) = &put { Some(error) } else { None });
         Ok(if images::is_new_image(&put?) { ItemChange::New } else { ItemChange::Unchanged })
     }
+}
+
+/// A row with a SHA-256 assigns these very bytes to its patient. An extract has such rows, and must bring back an exam that somebody
+/// stored in spite of its header.
+fn ignores_dicom_patient(file: &Attachment) -> bool {
+    file.sha256.is_some()
 }
 
 /// Turns "not found" into an empty list, because a dry run has not registered its patients.

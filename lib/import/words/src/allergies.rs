@@ -1,6 +1,6 @@
 //! Whether a text names an allergy, or denies one.
 
-use crate::spelling::{comparison_key, comparison_key_or_symbols};
+use plantao_formats::spelling::{comparison_key, comparison_key_or_symbols};
 
 /// A text with one of these words, and no others than [`DENIAL_FILLERS`], names no allergy.
 const DENIALS: &str = "nao n nega negado negativo nenhuma nenhum sem nada ndn nda nunca desconhece desconheco no none nkda nka \

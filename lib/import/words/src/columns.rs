@@ -2,8 +2,8 @@
 //! reads nor deletes it.
 
 use crate::allergies::may_name_allergy;
-use crate::spelling::comparison_key;
 use crate::titles::is_administrative;
+use plantao_formats::spelling::comparison_key;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

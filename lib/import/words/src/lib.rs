@@ -4,7 +4,6 @@
 pub mod allergies;
 pub mod columns;
 mod meanings;
-pub mod spelling;
 pub mod titles;
 
 pub use meanings::{ColumnMeaning, TableKind};

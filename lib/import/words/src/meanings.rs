@@ -1,7 +1,7 @@
 //! The kinds of tables, the meanings of their columns, and the names of both.
 
-use crate::spelling::comparison_key;
 use ColumnMeaning::*;
+use plantao_formats::spelling::comparison_key;
 use serde::{Deserialize, Serialize};
 
 /// The kind of thing that each row of a table describes.

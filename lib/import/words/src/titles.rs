@@ -1,7 +1,7 @@
 //! Looks up the meaning of a column's title. The words are in `titles.txt`.
 
-use crate::spelling::comparison_key;
 use crate::{ColumnMeaning, TableKind};
+use plantao_formats::spelling::comparison_key;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 

@@ -10,8 +10,6 @@ use plantao_client::images::{KIND_CONSENT_FORM, NewDocument, NewImage, PutOption
 use plantao_client::{Id, images};
 use plantao_fhir::served;
 use plantao_fhir::served::{DOCUMENT_TYPES, ResourceMembers};
-use plantao_import::matching::dicom_header;
-use plantao_import::matching::dicom_header::HeaderMatch;
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
@@ -113,21 +111,6 @@ pub(super) async fn store(
     file: &v1::Image,
     bytes: Bytes,
 ) -> Result<(), FhirError> {
-    if let Some(header) = dicom_header::read_header_patient(&bytes) {
-        let request = v1::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
-        let response =
-            program.client.get_patient(request).await.map_err(|error| FhirError::from(error).with_404_as_422())?;
-        let response = response.patient.unwrap_or_default();
-        if HeaderMatch::compare(&header, &response.combined.or(response.demographics).unwrap_or_default())
-            == HeaderMatch::Other
-        {
-            return Err(FhirError::new(
-                422,
-                "the DICOM header names another person",
-                "check the subject, or correct the header",
-            ));
-        }
-    }
     let unit_id = Id::from_wire(&program.unit_of_chart(patient).await?).map_err(|_| FhirError::unavailable())?;
     let v1::Image { kind, name, remarks, taken_ms, .. } = file.clone();
     let media_type = file.media_type();

@@ -25,18 +25,7 @@ pub fn parse_cpf(text: &str) -> Result<String, Fault> {
     if !(9..=11).contains(&digits.len()) || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(Fault::BadCpf);
     }
-    let cpf = format!("{digits:0>11}");
-    if has_valid_check_digits(cpf.as_bytes()) { Ok(cpf) } else { Err(Fault::BadCpf) }
-}
-
-/// Applies the Receita Federal's rule, but rejects eleven equal digits, which people type to get past a form.
-fn has_valid_check_digits(cpf: &[u8]) -> bool {
-    let digit = |at: usize| usize::from(cpf[at] - b'0');
-    let fits = |count: usize| {
-        let sum: usize = (0..count).map(|at| digit(at) * (count + 1 - at)).sum();
-        sum * 10 % 11 % 10 == digit(count)
-    };
-    fits(9) && fits(10) && cpf.iter().any(|byte| *byte != cpf[0])
+    plantao_formats::cpf::parse(&format!("{digits:0>11}")).ok_or(Fault::BadCpf)
 }
 
 /// Strips a zero fraction. A program that treated the digits as a number writes `46258753906.0`.

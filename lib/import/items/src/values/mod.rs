@@ -10,10 +10,9 @@ mod tests;
 pub use contact::{PHONES_MAX, parse_cpf, parse_email, parse_phones};
 pub use contact::{add_area_code, parse_area_code};
 pub use dates::{DateOrder, parse_birth_date, parse_date, parse_moment, parse_time, proven_date_order};
+pub use plantao_formats::spelling::{comparison_key, comparison_key_or_symbols, has_only_symbols, single_line};
 pub use plantao_import_words::allergies::{denies_allergy, may_name_allergy, may_name_medicine};
 pub use plantao_import_words::allergies::{is_allergy_title, is_reaction_title, mentions_allergy, mentions_reaction};
-pub use plantao_import_words::spelling::{comparison_key, single_line};
-pub use plantao_import_words::spelling::{comparison_key_or_symbols, has_only_symbols};
 pub use statuses::{is_outcome_in_future, parse_status};
 
 pub use dates::{INSTANT_MS_MAX, add_duration, today};

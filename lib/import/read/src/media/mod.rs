@@ -5,7 +5,6 @@ mod exif;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub use dicom::patient_in_header;
 pub(crate) use dicom::patient_of;
 
 use crate::fault::Fault;
@@ -15,6 +14,7 @@ use crate::recognise::{self, FileType, names};
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::{Offset, TimeZone};
+use plantao_formats::dicom_header::DicomHeader;
 use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io::{self, Read};
@@ -56,8 +56,8 @@ fn read_media(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> 
     let (taken, patient) = match shape {
         FileType::Image => (exif::taken_at(&window), None),
         FileType::Dicom => {
-            let header = dicom::DicomHeader::read(window.clone());
-            (header.taken_at(), header.patient())
+            let header = DicomHeader::read(window.clone());
+            (dicom::taken_at(&header), dicom::patient(&header))
         }
         _ => (None, None),
     };

@@ -166,6 +166,9 @@ impl PersonIdentity<'_> {
     }
 
     /// Whether a file's header may be about this person. No patient number backs the header, so a lone first name is not enough.
+    ///
+    /// This asks whether an import may file an exam without a person. The client library's check, which follows, asks whether a
+    /// header disproves a person's choice. So a code or a changed surname is held here, and gets only a warning there.
     pub(crate) fn matches_dicom_header(&self, header: &PersonIdentity<'_>) -> bool {
         let evidence = header.compare(self);
         let is_enough = evidence.name.is_none() || header.name().contains(' ') || evidence.is_confirmed();

@@ -1,15 +1,13 @@
-//! Checks whether a DICOM file belongs to a patient. The CLI, the web app and `/fhir` call this before they store such a file.
+//! Compares the person in a DICOM header with a patient, or with the person in another header. The functions are pure.
 //!
 //! A header is typed at the device, often abbreviated or replaced by a code. So only a full name or a CPF proves that an exam is
 //! another person's.
 
-use super::names::PARTICLES;
-use plantao_client::images::ImageSource;
-use plantao_import_read::{PatientRef, values};
+use crate::clinical::NAME_PARTICLES;
+use plantao_formats::cpf;
+use plantao_formats::dicom_header::HeaderPatient;
+use plantao_formats::spelling::comparison_key;
 use plantao_proto::public::v1::Demographics;
-
-/// Only this much of a file is read, because the patient comes before the pixels.
-const HEAD_BYTES_MAX: u64 = 2 << 20;
 
 /// How well a DICOM header matches a person.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -24,24 +22,17 @@ pub enum HeaderMatch {
 
 impl HeaderMatch {
     /// Compares a header with the patient's civil and social names, and returns the better match.
-    pub fn compare(header: &PatientRef, patient: &Demographics) -> Self {
-        let cpf = values::parse_cpf(&patient.cpf).unwrap_or_default();
-        let person = PatientRef { birth_date: patient.birth_date.clone(), cpf, ..PatientRef::default() };
-        let called = |name: &str| PatientRef { name: name.to_owned(), ..person.clone() };
+    pub(super) fn compare(header: &HeaderPatient, patient: &Demographics) -> Self {
+        let cpf = cpf::parse(&patient.cpf).unwrap_or_default();
+        let person = HeaderPatient { birth_date: patient.birth_date.clone(), cpf, name: String::new() };
+        let called = |name: &str| HeaderPatient { name: name.to_owned(), ..person.clone() };
         let names = [&patient.name, patient.social_name()].into_iter().filter(|name| !name.is_empty());
         names.map(|name| match_header(header, &called(name))).min().unwrap_or(Self::Unconfirmed)
     }
 }
 
-/// Returns the patient in the header, if the file is DICOM and names anybody. Uses blocking I/O.
-pub fn read_header_patient(source: &dyn ImageSource) -> Option<PatientRef> {
-    let head = source.read(0, source.bytes().min(HEAD_BYTES_MAX) as usize).ok()?;
-    let is_dicom = plantao_client::images::detect(&head) == Some(plantao_proto::public::v1::MediaType::Dicom);
-    is_dicom.then(|| plantao_import_read::patient_in_header(&head[..])).flatten()
-}
-
 /// Whether a header names this person.
-pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
+pub fn match_header(header: &HeaderPatient, person: &HeaderPatient) -> HeaderMatch {
     let has_cpfs = !header.cpf.is_empty() && !person.cpf.is_empty();
     if has_cpfs && header.cpf != person.cpf {
         return HeaderMatch::Other;
@@ -50,8 +41,8 @@ pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
     if has_cpfs && header.name.is_empty() {
         return HeaderMatch::Same;
     }
-    let (header_key, person_row_key) = (values::comparison_key(&header.name), values::comparison_key(&person.name));
-    let (typed, known) = (name_words(&header_key), name_words(&person_row_key));
+    let (header_key, person_key) = (comparison_key(&header.name), comparison_key(&person.name));
+    let (typed, known) = (name_words(&header_key), name_words(&person_key));
     // Devices cut names off and keep initials, and they disagree about the order of the parts.
     let is_among = |word: &str, all: &[&str]| all.iter().any(|one| one.starts_with(word) || word.starts_with(one));
     let shared = typed.iter().filter(|word| is_among(word, &known)).count();
@@ -74,14 +65,14 @@ pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
 }
 
 /// Whether two headers name different codes. Two full names do not count, because a name may be spelt in two ways.
-pub fn have_different_patient_codes(one: &PatientRef, other: &PatientRef) -> bool {
-    let (one, other) = (values::comparison_key(&one.name), values::comparison_key(&other.name));
+pub fn have_different_patient_codes(one: &HeaderPatient, other: &HeaderPatient) -> bool {
+    let (one, other) = (comparison_key(&one.name), comparison_key(&other.name));
     let are_names = is_full_name(&name_words(&one)) && is_full_name(&name_words(&other));
     !are_names && !one.is_empty() && !other.is_empty() && one != other
 }
 
 fn name_words(key: &str) -> Vec<&str> {
-    key.split_whitespace().filter(|word| !PARTICLES.contains(word)).collect()
+    key.split_whitespace().filter(|word| !NAME_PARTICLES.contains(word)).collect()
 }
 
 /// Whether there are at least two words that are not initials, and no digits.
@@ -96,10 +87,10 @@ mod tests {
 
     #[test]
     fn only_a_full_name_proves_that_an_exam_is_another_persons() {
-        let who = |name: &str, born: &str| PatientRef {
+        let who = |name: &str, born: &str| HeaderPatient {
             name: name.to_owned(),
             birth_date: born.to_owned(),
-            ..PatientRef::default()
+            ..HeaderPatient::default()
         };
         let patient = who("Débora Conceição da Silva", "1980-03-04");
         for (name, born, expected) in [
