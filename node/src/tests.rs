@@ -133,7 +133,7 @@ async fn a_task_that_panics_is_reported_and_restarts_or_stops_the_node() {
     for task in tasks(FailurePolicy::StopNode) {
         switch.panic_task(task);
         let stopped = timeout(Duration::from_secs(60), app.wait_for_fatal_error()).await.unwrap();
-        assert!(stopped.reason.contains("failed"), "{stopped}");
+        assert!(stopped.reason.english().contains("failed"), "{stopped}");
         wait_until(task.name(), || failed().contains(&task)).await;
     }
     app.stop().await;

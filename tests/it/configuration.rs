@@ -89,6 +89,30 @@ fn each_error_names_its_key_line_and_valid_values() {
     assert_eq!(none.status.code(), Some(2));
 }
 
+/// `run` keeps English as the language of its process, so it shows whether a fault keeps its ids until it is printed.
+#[test]
+fn configuration_faults_follow_the_language() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("plantaod.toml");
+    let text = valid_config(directory.path())
+        .replace("127.0.0.1:7401", "127.0.0.1:7400")
+        .replace("peer_address = \"127.0.0.1:7402\"", "peer_address = \"centro\"")
+        .replace("\"10s\"", "\"10\"");
+    fs::write(&file, text + "[links]\nbulk = \"else fast\"\n").unwrap();
+    for command in ["check-config", "run"] {
+        let output = run_daemon(&["--lang", "pt-br", command, "--config", file.to_str().unwrap()]);
+        let message = String::from_utf8_lossy(&output.stderr);
+        for fault in [
+            "node.peer_address (linha 6): \"centro\" não serve como endereço: falta a porta; escreva \"centro:7402\"\n",
+            "listen.admin (linha 9): a porta 7400 já é usada por listen.public\n",
+            "tls.reload_interval (linha 15): valor inválido; informe um tempo com a unidade",
+            "links.bulk (linha 20): \"fast\" não é uma velocidade",
+        ] {
+            assert!(message.contains(fault), "{command} does not say {fault:?}: {message}");
+        }
+    }
+}
+
 #[test]
 fn key_file_readable_by_others_is_refused() {
     use plantao_net::pki::{CertificateAuthority, LeafSpec};
@@ -125,4 +149,10 @@ fn key_file_readable_by_others_is_refused() {
     let phrase = fs::read(&recovery).unwrap();
     assert!(!init().status.success());
     assert_eq!(fs::read(&recovery).unwrap(), phrase);
+
+    // A start that fails gives its cause and its remedy in the operator's language.
+    fs::write(directory.path().join("storage.key"), "short").unwrap();
+    let output = run_daemon(&["--lang", "pt-br", "inspect", "--config", file.to_str().unwrap()]);
+    let message = String::from_utf8_lossy(&output.stderr);
+    assert!(message.contains("gere outra chave") && message.contains("não contém uma chave de 32 bytes"), "{message}");
 }

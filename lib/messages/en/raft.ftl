@@ -1,7 +1,6 @@
 raft-convert-missing = the field { $field } is missing
 raft-inbound-stopped = replication has stopped
 raft-inbound-disk-full = the disk of this node is nearly full: it accepts no log entries
-raft-disk-fails-and-no-other-node = the disk of this node { $fault }, and no other node can take the request
 raft-disk-is-full = is full
 raft-disk-hangs = hangs
 raft-disk-refuses-writes = refuses writes

@@ -1,5 +1,10 @@
 rule-chain-sequence = entry { $expected } of the audit trail is missing: { $found } stands in its place
 rule-decode-version = format version { $value } is not known
+rule-decode-truncated = the bytes end too early
+rule-decode-too-long = { $bytes } bytes are more than the bound allows
+rule-decode-time = a time lies outside the years 1900 to 9999
+rule-decode-malformed = the bytes are malformed
+rule-decode-trailing = bytes follow the end
 rule-country = the country
 rule-period = the period
 rule-quota = the quota

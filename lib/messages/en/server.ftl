@@ -13,6 +13,70 @@ server-load-faults =
 server-load-syntax = the configuration { $path } is not TOML: { $message }
 server-load-not-text = the configuration { $path } is not UTF-8 text
 server-load-read = cannot read the configuration { $path }
+server-origin-line = line { $line }
+server-origin-environment = environment variable { $name }
+server-origin-flag = flag --set
+server-origin-absent = not given
+server-setting-required = it must be given: { $expected }
+server-setting-invalid = not { $expected }
+server-setting-unknown-flag = no such key
+server-setting-unknown = no such key; `plantaod check-config --reference` lists them
+server-setting-outside-section = keys must be inside a section, such as [node]
+server-setting-malformed-flag = write it as section.key=value
+server-setting-port-twice = port { $port } is used by { $other } too
+server-setting-chunks-overlap = it must neither be inside node.data_dir nor contain it; omit it to keep chunks in the data directory
+server-setting-secret-inside = it lies inside { $name }: a thief of the disk would get the key too; put it on another drive
+server-value-either = { $one } or { $other }
+server-value-number = a whole number from { $min } to { $max }
+server-value-range = { $kind }, from { $min } to { $max }
+server-value-slug = lowercase letters, digits and hyphens, 1 to 32
+server-value-path = an absolute path
+server-value-listen-address = an address and a port, as "127.0.0.1:7400"
+server-value-boolean = true or false
+server-value-duration = a time with its unit, as "10s"
+server-value-size = a size with its unit, as "64 MiB"
+server-value-country = two capital letters, as "BR"
+server-value-peer-address = host:port, as "centro.example:7402"
+server-value-peer-addresses = host:port, separated by commas, as "centro.example:7402"
+server-value-unit = the short name of a unit
+server-value-copy = an absolute path or s3://BUCKET/PREFIX
+server-value-log-filter = a filter, as "info"
+server-value-bandwidth = text, as "cofre = 07:00-20:00 1 Mbit/s, else unlimited"
+server-value-zone = the name of a time zone, as "America/Sao_Paulo"
+server-value-secret = {"{"} key_file = "/path" {"}"}, {"{"} passphrase_file = "/path" {"}"} or {"{"} credential = "name" {"}"}; a secret itself is never written here
+server-value-level = 0, or a whole number from { $min } to { $max }
+server-address-unusable = { $given } is not a usable address: { $reason }; write it as { $suggestion }
+server-address-space = it contains a space
+server-address-url = it is a URL, and not host:port
+server-address-needs-brackets = an IPv6 address needs brackets
+server-address-no-port = it has no port
+server-address-bad-port = its port is not a number from 1 to 65535
+server-address-not-ipv6-in-brackets = there is no IPv6 address in the brackets
+server-address-not-ipv4 = it is not an IPv4 address
+server-address-name-letters = a name has letters, digits, hyphens and dots
+server-address-every-interface = it means every interface of this server, which is right for listen.peer alone
+server-address-broadcast = it is a multicast or broadcast address
+server-address-link-local = it is a link-local address, which a server gets when no router assigns it one
+server-config-in-order = { $path }: in order
+server-first-node-needs-root-slot = slots.root is not configured: the first node of a cluster holds the root key
+server-cluster-created = cluster { $cluster_name } ({ $cluster }) created; this is node 1 ({ $name })
+server-owner-root = you are root, and the node in { $directory } belongs to { $owner }, who could not open what root writes; start the service (`systemctl start plantaod`), or run it as its user: `{ $command }`. If root is to run it from now on: `{ $take }`
+server-owner-foreign = permission denied: { $first } belongs to { $owner }, and you are { $us } ({ $count } such file(s)); nothing is damaged: `{ $command }`, then start the node again
+server-owner-number = user { $id }
+server-refusal-starting = this node is starting
+server-refusal-no-data = this node has no data yet
+server-refusal-cannot-serve = this node cannot serve now
+server-refusal-no-other-node = { $why }, and no other node can take the request
+server-refusal-verifying =
+    this node is still verifying its data after a start: { $percent } % done{ HAS($left) ->
+        [yes] , about { $left } s left
+       *[no] {""}
+    }
+server-refusal-disconnected = the node that was handling the request disconnected; send it again with the same request id
+server-refusal-bad-disk = the disk of this node { $fault }
+server-refusal-too-many-forwarded = too many client requests forwarded by other nodes; try another node
+server-refusal-keyless-forwarder = node { $sender } has no root key, so it may not forward client requests; connect to another node
+server-log-failed = the log failed: { $error }
 server-time-in-future = this time is in the future: check it and this computer's clock, or leave --at out
 server-write-as-2026-12-22 = write it as '2026-12-22 17:55' or 2026-12-22T17:55:00-03:00
 server-changes-from = the changes from { TIME($from) } to { TIME($until) }, which need the newer recovery key: { $recovery_key }

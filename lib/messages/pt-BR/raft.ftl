@@ -1,7 +1,6 @@
 raft-convert-missing = falta o campo { $field }
 raft-inbound-stopped = este nó parou de copiar os dados
 raft-inbound-disk-full = o disco deste nó está quase cheio, e ele não aceita mais alterações
-raft-disk-fails-and-no-other-node = o disco deste nó { $fault }, e nenhum outro nó pode atender o pedido
 raft-disk-is-full = está cheio
 raft-disk-hangs = não responde
 raft-disk-refuses-writes = recusa gravações

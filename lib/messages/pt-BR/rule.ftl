@@ -1,5 +1,10 @@
 rule-chain-sequence = falta entry { $expected } of the audit trail: { $found } stands in its place
-rule-decode-version = format version { $value } não existe no Plantão
+rule-decode-version = esta versão não conhece o formato { $value }
+rule-decode-truncated = os bytes terminam antes do esperado
+rule-decode-too-long = { $bytes } bytes passam do limite
+rule-decode-time = há uma data fora dos anos 1900 a 9999
+rule-decode-malformed = os bytes não estão no formato esperado
+rule-decode-trailing = sobram bytes no final
 rule-country = país
 rule-period = intervalo
 rule-quota = cota

@@ -5,7 +5,7 @@ server-storage-key-slot-cannot-read = não foi possível ler a chave de armazena
 server-certificates-cannot-used = não foi possível usar os certificados
 server-key-cannot-used = não foi possível usar uma chave; { $help }
 server-server-locked = este servidor está trancado: digite o código de desbloqueio no sistema web dele, ou rode plantaod lock card
-server-certificate-of-program-missing = falta the certificate of the program
+server-certificate-of-program-missing = falta o certificado do programa
 server-snapshots-cannot-read = não foi possível ler os snapshots
 server-load-faults =
     erros na configuração ({ $count }):
@@ -13,6 +13,75 @@ server-load-faults =
 server-load-syntax = a configuração { $path } não está em TOML: { $message }
 server-load-not-text = a configuração { $path } não é um texto em UTF-8
 server-load-read = não é possível ler a configuração { $path }
+server-origin-line = linha { $line }
+server-origin-environment = variável de ambiente { $name }
+server-origin-flag = opção --set
+server-origin-absent = sem valor
+server-setting-required = configuração obrigatória; informe { $expected }
+server-setting-invalid = valor inválido; informe { $expected }
+server-setting-unknown-flag = essa configuração não existe
+server-setting-unknown = essa configuração não existe; `plantaod check-config --reference` lista todas
+server-setting-outside-section = as configurações ficam dentro de uma seção, como [node]
+server-setting-malformed-flag = escreva no formato seção.chave=valor
+server-setting-port-twice = a porta { $port } já é usada por { $other }
+server-setting-chunks-overlap = não pode ficar dentro de node.data_dir nem contê-lo; tire esta configuração para guardar os blocos no diretório de dados
+server-setting-secret-inside = o arquivo fica dentro de { $name }: quem roubar o disco leva também a chave; guarde-o em outra mídia
+server-value-either = { $one } ou { $other }
+server-value-number = um número inteiro de { $min } a { $max }
+server-value-range = { $kind }, de { $min } a { $max }
+server-value-slug = de 1 a 32 letras minúsculas, dígitos e hifens
+server-value-path = um caminho absoluto
+server-value-listen-address = um endereço e uma porta, como "127.0.0.1:7400"
+server-value-boolean = true ou false
+server-value-duration = um tempo com a unidade, como "10s"
+server-value-size = um tamanho com a unidade, como "64 MiB"
+server-value-country = duas letras maiúsculas, como "BR"
+server-value-peer-address = host:porta, como "centro.example:7402"
+server-value-peer-addresses = host:porta, separados por vírgulas, como "centro.example:7402"
+server-value-unit = o nome curto de uma unidade
+server-value-copy = um caminho absoluto ou s3://BUCKET/PREFIXO
+server-value-log-filter = um filtro, como "info"
+server-value-bandwidth = um texto, como "cofre = 07:00-20:00 1 Mbit/s, else unlimited"
+server-value-zone = o nome de um fuso horário, como "America/Sao_Paulo"
+server-value-secret = {"{"} key_file = "/caminho" {"}"}, {"{"} passphrase_file = "/caminho" {"}"} ou {"{"} credential = "nome" {"}"}; o segredo em si nunca fica aqui
+server-value-level = 0, ou um número inteiro de { $min } a { $max }
+server-address-unusable = { $given } não serve como endereço: { $reason }; escreva { $suggestion }
+server-address-space = há um espaço
+server-address-url = é uma URL, e não host:porta
+server-address-needs-brackets = um endereço IPv6 precisa de colchetes
+server-address-no-port = falta a porta
+server-address-bad-port = a porta não é um número de 1 a 65535
+server-address-not-ipv6-in-brackets = não há um endereço IPv6 entre os colchetes
+server-address-not-ipv4 = não é um endereço IPv4
+server-address-name-letters = um nome só tem letras, dígitos, hifens e pontos
+server-address-every-interface = ele indica todas as interfaces deste servidor, o que só vale para listen.peer
+server-address-broadcast = é um endereço de multicast ou de broadcast
+server-address-link-local = é um endereço link-local, que o servidor recebe quando nenhum roteador lhe atribui outro
+server-config-in-order = { $path }: tudo certo
+server-first-node-needs-root-slot = slots.root não está configurado: o primeiro nó de um cluster guarda a chave raiz
+server-cluster-created = cluster { $cluster_name } ({ $cluster }) criado; este é o nó 1 ({ $name })
+server-owner-root = você está como root, e o nó em { $directory } pertence a { $owner }, que não conseguiria abrir o que o root gravar; inicie o serviço (`systemctl start plantaod`), ou rode o nó com o usuário dele: `{ $command }`. Para que o root passe a rodá-lo: `{ $take }`
+server-owner-foreign = sem permissão: { $first } pertence a { $owner }, e você está como { $us } (arquivos nessa situação: { $count }); nada está danificado: execute `{ $command }` e inicie o nó de novo
+server-owner-number = usuário { $id }
+server-refusal-starting = este nó está iniciando
+server-refusal-no-data = este nó ainda não tem dados
+server-refusal-cannot-serve = este nó não consegue atender agora
+server-refusal-no-other-node = { $why }, e nenhum outro nó pode atender o pedido
+server-refusal-verifying =
+    este nó acabou de ligar e ainda está conferindo os dados: { $percent } % conferidos{ HAS($left) ->
+        [yes] , faltam cerca de { $left } s
+       *[no] {""}
+    }
+server-refusal-disconnected = a conexão com o nó que atendia o pedido caiu; envie-o de novo com o mesmo id de pedido
+server-refusal-bad-disk =
+    o disco deste nó { KEY($fault) ->
+        [hangs] travou
+        [refuses-writes] recusa gravações
+       *[other] falhou
+    }
+server-refusal-too-many-forwarded = outros nós repassaram pedidos demais a este; tente outro nó
+server-refusal-keyless-forwarder = o nó { $sender } está sem a chave raiz, por isso não pode repassar pedidos; conecte-se a outro nó
+server-log-failed = o log falhou: { $error }
 server-time-in-future = este horário está no futuro: confira o horário e o relógio deste computador, ou tire o --at
 server-write-as-2026-12-22 = informe como '22/12/2026 17:55' ou 2026-12-22T17:55:00-03:00, com o ano de quatro dígitos
 server-changes-from = as alterações de { TIME($from) } a { TIME($until) }, que exigem a chave de recuperação mais nova: { $recovery_key }
@@ -30,16 +99,16 @@ server-node-certificate-issued = o certificado deste nó foi emitido dias antes,
 server-node-certificate-valid = o certificado deste nó só vale a partir de { $of }
 server-program-newer = este programa é mais novo que essa data
 server-unit-node-missing = falta a unit's node
-server-cannot-read-quarantine = não é possível ler the quarantine
+server-cannot-read-quarantine = não foi possível ler a quarentena
 server-cannot-remove = não foi possível apagar { $chunks }
 server-clinic-no-photograph = esta clínica não tem nenhuma foto
 server-clinician-missing = falta a clinician
 server-cannot-make = não foi possível criar { $folder }
-server-cannot-write-synthetic-clinic = não é possível gravar the synthetic clinic
+server-cannot-write-synthetic-clinic = não foi possível gravar a clínica fictícia
 server-cannot-make-directory-of-cluster = não foi possível criar a pasta do cluster
 server-unit-missing = falta a unit
 server-control-room-no-port = a sala de controle ficou sem porta TCP
-server-cannot-read-conflicting-bookings = não é possível ler the conflicting bookings
+server-cannot-read-conflicting-bookings = não foi possível ler os agendamentos em conflito
 server-erasures-known-up = as eliminações são conhecidas até { TIME($until) }; se a clínica eliminou pacientes depois, informe a lista mais recente com --erasures
 server-patients-hidden = pacientes ocultos, por constarem de uma lista de eliminações que esta chave de recuperação não consegue verificar: { $hidden }
 server-patients-who-erased-later-stay = pacientes eliminados depois, que continuam eliminados: { $erased }
@@ -253,7 +322,7 @@ server-from-same-node-as-another = { $file } é do mesmo nó que outro relatóri
 server-says-nothing-of-log-entries = { $file } não diz nada sobre as entradas do log
 server-from-another-cluster-or-incarnation = { $file } é de outro cluster ou geração
 server-not-report = { $file } não é um relatório: gere-o com `plantaod verify -o json`
-server-cannot-write-script = não é possível gravar the script
+server-cannot-write-script = não foi possível gravar o script
 server-already-exists-nothing-written-force-replaces = { $path } já existe: nada foi gravado; --force substitui o arquivo
 server-cannot-generate-man-pages = não foi possível gerar as páginas do man
 server-entries-to-of-log = alterações { $next } a { $committed_end } do log

@@ -36,7 +36,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 const BEGIN_TIME_MAX: Duration = Duration::from_secs(30);
-const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a cluster holds the root key";
+const NO_ROOT_SLOT: Phrase = Phrase("server-first-node-needs-root-slot");
 
 /// Makes the first node of a new cluster.
 #[derive(Debug, clap::Args)]
@@ -60,7 +60,7 @@ pub async fn run(arguments: &InitArguments) -> anyhow::Result<()> {
     date_check::confirm_date(platform.clock.now().millis().div_euclid(1_000), certificate)?;
     let identity = create_cluster(&config, &arguments.cluster, &arguments.recovery_file, &platform).await?;
     let NodeIdentity { cluster_name, cluster, name, .. } = identity;
-    Ok(write_line(format_args!("cluster {cluster_name} ({cluster}) created; this is node 1 ({name})"))?)
+    Ok(write_line(text!("server-cluster-created", cluster_name, cluster, name))?)
 }
 
 /// Creates the first node of a new cluster called `cluster`, and writes its recovery key to `recovery_file`.

@@ -12,6 +12,7 @@ use plantao_net::system::shell::shell_quote;
 use plantao_node_app::config::{Config, LoadError};
 use plantao_node_store::crypto::SlotSource;
 use plantao_node_store::storage::fs::{DataDir, TEMPORARY_SUFFIX};
+use plantao_text::text;
 use rustix::fs::{Access, AtFlags, CWD, accessat};
 use rustix::process::geteuid;
 use std::fs::{self, Metadata};
@@ -27,11 +28,7 @@ const USERS: &str = "/etc/passwd";
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum OwnerError {
     /// Root is starting another user's node, and that user could not open the files that root would write.
-    #[error(
-        "you are root, and the node in {directory} belongs to {owner}, who could not open what root writes; start the \
-         service (`systemctl start plantaod`), or run it as its user: `{command}`. If root is to run it from now on: \
-         `{take}`"
-    )]
+    #[error("{}", text!("server-owner-root", directory, owner, command, take))]
     Root {
         directory: PathBuf,
         owner: SystemUser,
@@ -41,10 +38,7 @@ pub(crate) enum OwnerError {
         take: String,
     },
     /// Some of the node's files belong to another user, usually root.
-    #[error(
-        "permission denied: {first} belongs to {owner}, and you are {us} ({count} such file(s)); nothing is damaged: \
-         `{command}`, then start the node again"
-    )]
+    #[error("{}", text!("server-owner-foreign", first, owner, us, count, command))]
     Foreign {
         /// The first file that belongs to another user.
         first: PathBuf,
@@ -69,7 +63,7 @@ impl std::fmt::Display for SystemUser {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.name {
             Some(name) => f.write_str(name),
-            None => write!(f, "user {}", self.id),
+            None => write!(f, "{}", text!("server-owner-number", id = self.id)),
         }
     }
 }

@@ -39,11 +39,11 @@ pub fn run(arguments: &CheckConfigArguments) -> ExitCode {
     };
     let check = AddressCheck::run_checks(&config.node.peer_address, config.listen.peer, resolves_in_dns);
     for warning in check.warnings {
-        eprintln!("warning: {warning}");
+        eprintln!("{}", text!("cli-warning", warning));
     }
     let faults: Vec<String> = config.doubts.iter().map(ToString::to_string).chain(check.faults).collect();
     if faults.is_empty() {
-        println!("{}: in order", arguments.config.config.display());
+        println!("{}", text!("server-config-in-order", path = arguments.config.config));
         return ExitCode::SUCCESS;
     }
     eprintln!("{}", text!("server-load-faults", count = faults.len(), faults = faults.join("\n  ")));

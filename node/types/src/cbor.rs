@@ -2,7 +2,7 @@
 //! a panic or an allocation larger than the input.
 
 use minicbor::{Decode, Encode};
-use plantao_text::text;
+use plantao_text::{Phrase, text};
 
 /// Limits a row's value. It leaves room for one encrypted content and the fields around it.
 pub const ROW_BYTES_MAX: usize = 128 * 1024;
@@ -17,25 +17,25 @@ const ROW_BYTES_USUAL: usize = 256;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// The input ends too early.
-    #[error("the bytes end too early")]
+    #[error("{}", Phrase("rule-decode-truncated"))]
     Truncated,
     /// The input has another format version.
     #[error("{}", text!("rule-decode-version", value = _0))]
     Version(u8),
     /// The input exceeds its size limit.
-    #[error("{bytes} bytes are more than the bound allows")]
+    #[error("{}", text!("rule-decode-too-long", bytes))]
     TooLong {
         /// The actual length.
         bytes: usize,
     },
     /// A time outside the years 1900 to 9999.
-    #[error("a time lies outside the years 1900 to 9999")]
+    #[error("{}", Phrase("rule-decode-time"))]
     Time,
     /// The CBOR does not have the expected structure.
-    #[error("the bytes are malformed")]
+    #[error("{}", Phrase("rule-decode-malformed"))]
     Malformed,
     /// Extra bytes follow the value.
-    #[error("bytes follow the end")]
+    #[error("{}", Phrase("rule-decode-trailing"))]
     Trailing,
 }
 

@@ -2,6 +2,7 @@
 
 use crate::cbor::encode_row;
 use minicbor::Encode;
+use plantao_text::{Phrase, text};
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
@@ -9,10 +10,10 @@ use std::ops::{Bound, Range};
 #[derive(Debug, thiserror::Error)]
 pub enum ViewFault {
     /// The engine failed.
-    #[error("the node's database cannot be read")]
+    #[error("{}", Phrase("startup-database-unreadable"))]
     Engine(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// A row does not decode: the state cannot be trusted.
-    #[error("a row of kind {prefix:#04x} does not decode")]
+    #[error("{}", text!("store-row-undecodable", prefix = format!("{prefix:#04x}")))]
     Row {
         /// The first byte of the row's key.
         prefix: u8,

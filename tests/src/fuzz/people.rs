@@ -48,8 +48,9 @@ pub(super) mod node_configuration {
             Err(LoadError::Faults { faults }) => {
                 assert!(!faults.is_empty(), "refused without a reason");
                 // An error message never echoes a value that may be a secret.
-                let slots =
-                    faults.iter().filter(|fault| fault.key.starts_with("slots.") && fault.message.contains("segredo"));
+                let slots = faults
+                    .iter()
+                    .filter(|fault| fault.key.starts_with("slots.") && fault.message.english().contains("segredo"));
                 assert_eq!(slots.count(), 0, "a value of a slot is quoted");
             }
             Err(LoadError::Syntax { .. } | LoadError::NotText { .. }) => {}

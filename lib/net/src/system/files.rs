@@ -1,6 +1,7 @@
 //! Writes the files of the CA and of archives atomically, and syncs them before the call returns.
 
 use crate::system::key_store;
+use plantao_text::{Phrase, Text};
 use std::ffi::OsString;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Write};
@@ -56,7 +57,7 @@ pub(crate) fn read_open_limited(file: &File, bytes_max: u64) -> io::Result<Vec<u
     let mut bytes = Vec::with_capacity(usize::try_from(file.metadata()?.len().min(bytes_max)).unwrap_or(0));
     file.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > bytes_max {
-        return Err(io::Error::new(io::ErrorKind::InvalidData, "the file is too large"));
+        return Err(io::Error::new(io::ErrorKind::InvalidData, Text::from(Phrase("system-file-too-large"))));
     }
     Ok(bytes)
 }

@@ -4,6 +4,7 @@
 use super::PollWrite;
 use super::revocation::{CertificateId, Revocations};
 use super::socket::Socket;
+use plantao_text::{Phrase, Text};
 use rustls::pki_types::CertificateDer;
 use std::fmt;
 use std::io::{self, ErrorKind, IoSlice};
@@ -35,7 +36,7 @@ impl<S> RevocableStream<S> {
 
     fn check_not_revoked(&mut self) -> io::Result<()> {
         if self.is_revoked {
-            return Err(io::Error::new(ErrorKind::ConnectionAborted, "the certificate of the other end is revoked"));
+            return Err(io::Error::new(ErrorKind::ConnectionAborted, Text::from(Phrase("system-certificate-revoked"))));
         }
         Ok(())
     }

@@ -4,6 +4,7 @@
 use super::race::race_staggered;
 use super::send_buffer::PacedTcpStream;
 use super::{PollWrite, dns};
+use plantao_text::{Phrase, Text};
 use std::fmt;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
@@ -101,7 +102,7 @@ impl Network {
             })
         };
         let attempts = dns::addresses(address).await.into_iter().map(attempt).collect();
-        let no_address = || io::Error::new(io::ErrorKind::NotFound, "the name does not resolve");
+        let no_address = || io::Error::new(io::ErrorKind::NotFound, Text::from(Phrase("system-name-does-not-resolve")));
         race_staggered(attempts, ADDRESS_HEAD_START).await.map_err(|error| error.unwrap_or_else(no_address))
     }
 

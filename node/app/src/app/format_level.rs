@@ -10,6 +10,7 @@
 use super::listeners::{Handler, node_starting_refusal, refuse};
 use plantao_node_ops::upgrade::level::unsupported_format_status;
 use plantao_node_raft::consensus::Consensus;
+use plantao_text::Phrase;
 use std::sync::Arc;
 
 /// The operators' services that work at every level.
@@ -31,7 +32,7 @@ pub(super) fn refuse_until_level_supported(consensus: &Consensus, handler: Handl
         if consensus.levels().is_level_served() || !needs_supported_format_level(request.uri().path()) {
             return handler(request);
         }
-        let no_data = || node_starting_refusal("this node has no data yet".to_owned());
+        let no_data = || node_starting_refusal(Phrase("server-refusal-no-data"));
         refuse(unsupported_format_status(&consensus).unwrap_or_else(no_data))
     })
 }

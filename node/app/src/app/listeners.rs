@@ -10,8 +10,9 @@ use plantao_node_ops::telemetry::{RequestCounts, RequestMeter};
 use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server_builder};
 use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc::Router;
-use plantao_text::code;
+use plantao_text::{Phrase, code};
 use std::convert::Infallible;
+use std::fmt::Display;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::task::{Context, Poll};
 use tokio_util::sync::CancellationToken;
@@ -144,7 +145,7 @@ impl Service<Request<Body>> for SwappableService {
         Box::pin(async move {
             Ok(match answer {
                 Some(answer) => answer.await,
-                None => node_starting_refusal("this node is starting".to_owned()).into_http(),
+                None => node_starting_refusal(Phrase("server-refusal-starting")).into_http(),
             })
         })
     }
@@ -152,6 +153,6 @@ impl Service<Request<Body>> for SwappableService {
 
 /// Builds the refusal of a node that cannot serve yet. It tells clients that nothing was done, and that they may try another
 /// node.
-pub(super) fn node_starting_refusal(text: String) -> Status {
+pub(super) fn node_starting_refusal(text: impl Display) -> Status {
     refusal_status(Code::Unavailable, text, code::MEMBER_VERIFIES)
 }

@@ -60,7 +60,7 @@ use plantao_node_store::crypto::JournalCipher;
 use plantao_node_store::outbox::OutboxFiles;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::state::StateStore;
-use plantao_text::{Phrase, text};
+use plantao_text::{Phrase, Text, text};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -269,17 +269,18 @@ impl App {
         async move {
             let superseded = async {
                 let newer = newest.wait_for(|newest| *newest > own_incarnation).await.map(|newest| *newest);
-                newer.map(|newer| RaftStopped { reason: format!("{:#}", mark_superseded(&data_dir, newer)) })
+                let error = newer.map(|newer| mark_superseded(&data_dir, newer));
+                error.map(|error| RaftStopped { reason: Text::from_display(&format_args!("{error:#}")) })
             };
             tokio::select! {
                 stopped = raft => stopped,
                 Ok(stopped) = superseded => stopped,
-                error = log.wait_for_failure() => RaftStopped { reason: format!("the log failed: {error}") },
+                error = log.wait_for_failure() => RaftStopped { reason: text!("server-log-failed", error) },
                 // An error only means that the journal was dropped with the node, so it is ignored.
                 Ok(_) = journal.wait_for(|backlog| backlog.broken) => {
-                    RaftStopped { reason: Phrase("server-read-audit-journal-cannot-written").to_string() }
+                    RaftStopped { reason: Phrase("server-read-audit-journal-cannot-written").into() }
                 }
-                task = report.wait_for_fatal() => RaftStopped { reason: format!("the background task {} failed", task.name()) },
+                task = report.wait_for_fatal() => RaftStopped { reason: text!("startup-task-failed", task = task.name()) },
             }
         }
     }

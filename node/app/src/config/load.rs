@@ -3,7 +3,7 @@
 use super::{Config, ConfigFault, SettingValues, address, keys};
 use plantao_node_base::config::parsers::{address as socket, path};
 use plantao_node_store::crypto::{SlotSource, slot_source_parser};
-use plantao_text::text;
+use plantao_text::{Phrase, Text, text};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -39,8 +39,9 @@ pub enum LoadError {
     },
 }
 
-fn format_faults(faults: &[ConfigFault]) -> String {
-    faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n  ")
+fn format_faults(faults: &[ConfigFault]) -> Text {
+    let parts = faults.iter().flat_map(|fault| [Text::Literal("\n  ".to_owned()), Text::from_display(fault)]);
+    Text::Joined(parts.skip(1).collect())
 }
 
 /// The sources of settings, from the lowest precedence to the highest.
@@ -72,7 +73,7 @@ pub fn load_config(sources: &ConfigSources<'_>) -> Result<Config, LoadError> {
     let faults = values.into_faults();
     let Some(mut config) = config.filter(|_| faults.is_empty()) else { return Err(LoadError::Faults { faults }) };
     if let Err(warning) = address::check_peer_address(&config.node.peer_address) {
-        config.doubts.push(ConfigFault { key: PEER_ADDRESS.to_owned(), origin, message: warning.to_string() });
+        config.doubts.push(ConfigFault { key: PEER_ADDRESS.to_owned(), origin, message: Text::from_display(&warning) });
     }
     Ok(config)
 }
@@ -84,7 +85,7 @@ fn check_distinct_ports(values: &mut SettingValues) {
         // Port 0 selects a different free port each time, so it never conflicts.
         let Some(port) = port.filter(|port| *port != 0) else { continue };
         for (other, _) in names.iter().zip(ports).take(at).filter(|(_, earlier)| *earlier == Some(port)) {
-            values.add_fault(name, values.origin(name), &format!("port {port} is used by {other} too"));
+            values.add_fault(name, values.origin(name), text!("server-setting-port-twice", port, other));
         }
     }
 }
@@ -96,8 +97,7 @@ fn check_directory_separation(values: &mut SettingValues) {
     if let (Some(data_dir), Some(apart)) = (&data_dir, &chunks)
         && (apart.starts_with(data_dir) || data_dir.starts_with(apart))
     {
-        let message =
-            "it must neither be inside node.data_dir nor contain it; omit it to keep chunks in the data directory";
+        let message = Phrase("server-setting-chunks-overlap");
         values.add_fault(CHUNK_DIR, values.origin(CHUNK_DIR), message);
         chunks = None;
     }
@@ -108,10 +108,8 @@ fn check_directory_separation(values: &mut SettingValues) {
             if let Some(SlotSource::KeyFile(secret) | SlotSource::PassphraseFile(secret)) = source
                 && secret.starts_with(&directory)
             {
-                let message = format!(
-                    "it lies inside {name}: a thief of the disk would get the key too; put it on another drive"
-                );
-                values.add_fault(slot_name, values.origin(slot_name), &message);
+                let message = text!("server-setting-secret-inside", name);
+                values.add_fault(slot_name, values.origin(slot_name), message);
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Checks that other servers can connect to a `host:port`. Configured addresses are often right for a browser or a listener but
 //! wrong for a peer, so each refusal shows a correct form.
 
+use plantao_text::{Phrase, text};
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
 
@@ -14,13 +15,14 @@ const DEFAULT_PEER_PORT: u16 = 7402;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AddressError {
     given: String,
-    reason: &'static str,
+    reason: Phrase,
     suggestion: String,
 }
 
 impl fmt::Display for AddressError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?} is not a usable address: {}; write it as {:?}", self.given, self.reason, self.suggestion)
+        let [given, suggestion] = [&self.given, &self.suggestion].map(|address| format!("{address:?}"));
+        write!(f, "{}", text!("server-address-unusable", given, reason = self.reason, suggestion))
     }
 }
 
@@ -47,31 +49,31 @@ enum AddressSuggestion {
     Like(String),
 }
 
-fn check_address_with_suggestion(text: &str) -> Result<(), (&'static str, AddressSuggestion)> {
+fn check_address_with_suggestion(text: &str) -> Result<(), (Phrase, AddressSuggestion)> {
     let fault = |reason, suggestion| Err((reason, AddressSuggestion::Exactly(suggestion)));
     let similar = |reason, text: &str| Err((reason, AddressSuggestion::Like(text.to_owned())));
     if text.chars().any(|letter| letter.is_whitespace() || letter.is_control()) {
         let bare: String = text.chars().filter(|letter| !letter.is_whitespace() && !letter.is_control()).collect();
-        return similar("it contains a space", &bare);
+        return similar(Phrase("server-address-space"), &bare);
     }
     if text.contains('/') || text.contains('@') {
-        return similar("it is a URL, and not host:port", host_of_url(text));
+        return similar(Phrase("server-address-url"), host_of_url(text));
     }
     if text.parse::<Ipv6Addr>().is_ok() {
         // `::1:7402` is also a valid IPv6 address, but the operator almost certainly means a port.
-        return fault("an IPv6 address needs brackets", bracket_ipv6(text));
+        return fault(Phrase("server-address-needs-brackets"), bracket_ipv6(text));
     }
     let Some((host, port)) = text.rsplit_once(':') else {
-        return similar("it has no port", text);
+        return similar(Phrase("server-address-no-port"), text);
     };
     let port = port.parse::<u16>().ok().filter(|port| *port > 0);
     let Some(port) = port else {
-        return similar("its port is not a number from 1 to 65535", text);
+        return similar(Phrase("server-address-bad-port"), text);
     };
     let example_address = format!("centro.example:{port}");
     if let Some(inner) = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
         let Ok(address) = inner.parse::<Ipv6Addr>() else {
-            return fault("there is no IPv6 address in the brackets", format!("[fd00::2]:{port}"));
+            return fault(Phrase("server-address-not-ipv6-in-brackets"), format!("[fd00::2]:{port}"));
         };
         return match unusable_reason(IpAddr::V6(address)) {
             Some(reason) => fault(reason, example_address),
@@ -79,7 +81,7 @@ fn check_address_with_suggestion(text: &str) -> Result<(), (&'static str, Addres
         };
     }
     if host.contains(':') {
-        return fault("an IPv6 address needs brackets", format!("[{host}]:{port}"));
+        return fault(Phrase("server-address-needs-brackets"), format!("[{host}]:{port}"));
     }
     if let Ok(address) = host.parse::<IpAddr>() {
         return match unusable_reason(address) {
@@ -92,27 +94,27 @@ fn check_address_with_suggestion(text: &str) -> Result<(), (&'static str, Addres
         .next_back()
         .is_some_and(|last| !last.is_empty() && last.bytes().all(|byte| byte.is_ascii_digit()))
     {
-        return fault("it is not an IPv4 address", format!("10.0.0.2:{port}"));
+        return fault(Phrase("server-address-not-ipv4"), format!("10.0.0.2:{port}"));
     }
     if !is_host_name(host) {
-        return fault("a name has letters, digits, hyphens and dots", example_address);
+        return fault(Phrase("server-address-name-letters"), example_address);
     }
     Ok(())
 }
 
 /// Returns why `address` cannot identify one server to all its peers, or `None` if it can.
-pub fn unusable_reason(address: IpAddr) -> Option<&'static str> {
+pub fn unusable_reason(address: IpAddr) -> Option<Phrase> {
     let is_broadcast = matches!(address, IpAddr::V4(address) if address.is_broadcast());
     let is_link_local = match address {
         IpAddr::V4(address) => address.is_link_local(),
         IpAddr::V6(address) => address.is_unicast_link_local(),
     };
     if address.is_unspecified() {
-        Some("it means every interface of this server, which is right for listen.peer alone")
+        Some(Phrase("server-address-every-interface"))
     } else if address.is_multicast() || is_broadcast {
-        Some("it is a multicast or broadcast address")
+        Some(Phrase("server-address-broadcast"))
     } else if is_link_local {
-        Some("it is a link-local address, which a server gets when no router assigns it one")
+        Some(Phrase("server-address-link-local"))
     } else {
         None
     }
@@ -223,29 +225,29 @@ mod tests {
             ("::1:7402", "brackets", "[::1]:7402"),
             ("fd00::2", "brackets", "[fd00::2]:7402"),
             ("fd00:1:2:3:4:5:6:7:7402", "brackets", "[fd00:1:2:3:4:5:6:7]:7402"),
-            ("http://centro.example:7402/", "URL", "centro.example:7402"),
-            ("https://centro.example", "URL", "centro.example:7402"),
+            ("http://centro.example:7402/", "url", "centro.example:7402"),
+            ("https://centro.example", "url", "centro.example:7402"),
             (" 10.0.0.2:7402", "space", "10.0.0.2:7402"),
             ("10.0.0.2: 7402", "space", "10.0.0.2:7402"),
-            ("centro.example", "no port", "centro.example:7402"),
+            ("centro.example", "no-port", "centro.example:7402"),
             ("centro.example:", "port", "centro.example:7402"),
             ("centro.example:0", "port", "centro.example:7402"),
             ("centro.example:70000", "port", "centro.example:7402"),
-            ("0.0.0.0:7402", "every interface", "centro.example:7402"),
-            ("[::]:7402", "every interface", "centro.example:7402"),
+            ("0.0.0.0:7402", "every-interface", "centro.example:7402"),
+            ("[::]:7402", "every-interface", "centro.example:7402"),
             ("255.255.255.255:7402", "broadcast", "centro.example:7402"),
             ("169.254.7.7:7402", "link-local", "centro.example:7402"),
             ("[fe80::7]:7402", "link-local", "centro.example:7402"),
             ("[centro]:7402", "brackets", "[fd00::2]:7402"),
-            ("10.0.0.256:7402", "IPv4", "10.0.0.2:7402"),
-            ("10.0.2:7402", "IPv4", "10.0.0.2:7402"),
+            ("10.0.0.256:7402", "ipv4", "10.0.0.2:7402"),
+            ("10.0.2:7402", "ipv4", "10.0.0.2:7402"),
             ("clínica.example:7402", "letters", "centro.example:7402"),
             (".example:7402", "letters", "centro.example:7402"),
             (":7402", "letters", "centro.example:7402"),
-            ("", "no port", "centro.example:7402"),
+            ("", "no-port", "centro.example:7402"),
         ] {
             let fault = check_peer_address(text).expect_err(text);
-            assert!(fault.reason.contains(reason), "{fault}");
+            assert!(fault.reason.0.contains(reason), "{fault}");
             assert_eq!(fault.suggestion, suggestion, "{fault}");
             assert_eq!(check_peer_address(&fault.suggestion), Ok(()), "{fault}");
         }

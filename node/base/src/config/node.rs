@@ -3,6 +3,7 @@
 use super::address;
 use super::parsers::{SettingParser, address, byte_size, number, path, slug, text, text_with_error_details};
 use super::settings;
+use plantao_text::{Phrase, Text};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -51,28 +52,28 @@ settings! {
 }
 
 fn country() -> SettingParser<String> {
-    text("two capital letters, as \"BR\"", |text| {
+    text(Phrase("server-value-country"), |text| {
         (text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_uppercase())).then(|| text.to_owned())
     })
 }
 
 /// Refuses only text that is not `host:port`. Other problems with the address are left to `Config::doubts`.
 fn peer_address() -> SettingParser<String> {
-    text_with_error_details("host:port, as \"centro.example:7402\"", |text| {
+    text_with_error_details(Phrase("server-value-peer-address"), |text| {
         let is_host_port = text.rsplit_once(':').is_some_and(|(host, port)| {
             !host.is_empty() && host.len() <= 255 && port.parse::<u16>().is_ok_and(|port| port > 0)
         });
         if is_host_port {
             return Ok(text.to_owned());
         }
-        Err(address::check_peer_address(text).err().iter().map(ToString::to_string).collect())
+        Err(address::check_peer_address(text).err().iter().map(Text::from_display).collect())
     })
 }
 
 fn search_addresses() -> SettingParser<Vec<String>> {
-    text_with_error_details("host:port, separated by commas, as \"centro.example:7402\"", |text| {
+    text_with_error_details(Phrase("server-value-peer-addresses"), |text| {
         let listed = text.split(',').map(str::trim).filter(|one| !one.is_empty());
         let checked = listed.map(|one| address::check_peer_address(one).map(|()| one.to_owned()));
-        checked.collect::<Result<_, _>>().map_err(|fault| vec![fault.to_string()])
+        checked.collect::<Result<_, _>>().map_err(|fault| vec![Text::from_display(&fault)])
     })
 }

@@ -2,6 +2,7 @@
 //! combine these parsers for their keys.
 
 use bytesize::ByteSize;
+use plantao_text::{Phrase, Text};
 use std::fmt::Debug;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -13,7 +14,7 @@ use toml::de::DeValue;
 pub const YEAR: Duration = Duration::from_secs(366 * 86_400);
 
 /// Parses a value. The error lists the specific faults, and is empty if the value simply does not have the expected form.
-type ParseFn<T> = Box<dyn Fn(&SettingValue) -> Result<T, Vec<String>>>;
+type ParseFn<T> = Box<dyn Fn(&SettingValue) -> Result<T, Vec<Text>>>;
 
 /// A setting's value as a TOML type, before a [`SettingParser`] converts it.
 #[derive(Clone, Debug)]
@@ -69,18 +70,18 @@ impl SettingValue {
 /// A parser of setting values into `T`, with a description of the accepted values.
 pub struct SettingParser<T> {
     /// Describes the accepted values. It completes the messages "not …" and "it must be given: …".
-    pub(super) expected: String,
+    pub(super) expected: Text,
     read: ParseFn<T>,
 }
 
 impl<T: 'static> SettingParser<T> {
     /// Creates a parser that accepts the values for which `read` returns `Some`.
-    pub fn new(expected: impl Into<String>, read: impl Fn(&SettingValue) -> Option<T> + 'static) -> Self {
+    pub fn new(expected: impl Into<Text>, read: impl Fn(&SettingValue) -> Option<T> + 'static) -> Self {
         Self { expected: expected.into(), read: Box::new(move |value| read(value).ok_or_else(Vec::new)) }
     }
 
     /// See [`ParseFn`].
-    pub(super) fn read(&self, value: &SettingValue) -> Result<T, Vec<String>> {
+    pub(super) fn read(&self, value: &SettingValue) -> Result<T, Vec<Text>> {
         (self.read)(value)
     }
 
@@ -92,7 +93,7 @@ impl<T: 'static> SettingParser<T> {
 }
 
 /// Accepts a string for which `parse` returns `Some`.
-pub fn text<T: 'static>(expected: impl Into<String>, parse: impl Fn(&str) -> Option<T> + 'static) -> SettingParser<T> {
+pub fn text<T: 'static>(expected: impl Into<Text>, parse: impl Fn(&str) -> Option<T> + 'static) -> SettingParser<T> {
     SettingParser::new(expected, move |value| match value {
         SettingValue::Text(text) => parse(text),
         _ => None,
@@ -101,8 +102,8 @@ pub fn text<T: 'static>(expected: impl Into<String>, parse: impl Fn(&str) -> Opt
 
 /// Accepts a string that `parse` accepts, and reports each of the parser's error messages.
 pub fn text_with_error_details<T: 'static>(
-    expected: impl Into<String>,
-    parse: impl Fn(&str) -> Result<T, Vec<String>> + 'static,
+    expected: impl Into<Text>,
+    parse: impl Fn(&str) -> Result<T, Vec<Text>> + 'static,
 ) -> SettingParser<T> {
     let read = move |value: &SettingValue| match value {
         SettingValue::Text(text) => parse(text),
@@ -113,7 +114,7 @@ pub fn text_with_error_details<T: 'static>(
 
 /// Accepts a short name: lowercase letters, digits and hyphens.
 pub(crate) fn slug() -> SettingParser<String> {
-    text("lowercase letters, digits and hyphens, 1 to 32", |text| {
+    text(Phrase("server-value-slug"), |text| {
         let is_slug = (1..=32).contains(&text.len())
             && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-');
         is_slug.then(|| text.to_owned())
@@ -122,23 +123,25 @@ pub(crate) fn slug() -> SettingParser<String> {
 
 /// Accepts an absolute path.
 pub fn path() -> SettingParser<PathBuf> {
-    text("an absolute path", |text| Path::new(text).is_absolute().then(|| text.into()))
+    text(Phrase("server-value-path"), |text| Path::new(text).is_absolute().then(|| text.into()))
 }
 
 /// Accepts a listen address: an IP address and a port.
 pub fn address() -> SettingParser<SocketAddr> {
-    text("an address and a port, as \"127.0.0.1:7400\"", |text| text.parse().ok())
+    text(Phrase("server-value-listen-address"), |text| text.parse().ok())
 }
 
 /// Accepts one of `words`, and returns the value that is paired with it.
 pub fn one_of_words<T: Copy + 'static>(words: &'static [(&'static str, T)]) -> SettingParser<T> {
-    let expected = words.iter().map(|(word, _)| format!("\"{word}\"")).collect::<Vec<_>>().join(" or ");
+    let quoted = words.iter().map(|(word, _)| Text::Literal(format!("\"{word}\"")));
+    let expected =
+        quoted.reduce(|one, other| plantao_text::text!("server-value-either", one, other)).unwrap_or_default();
     text(expected, |text| words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value))
 }
 
 /// Accepts `true` or `false`.
 pub fn boolean() -> SettingParser<bool> {
-    SettingParser::new("true or false", |value| match value {
+    SettingParser::new(Phrase("server-value-boolean"), |value| match value {
         SettingValue::Boolean(value) => Some(*value),
         _ => None,
     })
@@ -146,7 +149,7 @@ pub fn boolean() -> SettingParser<bool> {
 
 /// Accepts a whole number within `range`.
 pub fn number<T: TryFrom<u64> + 'static>(range: RangeInclusive<u64>) -> SettingParser<T> {
-    let expected = format!("a whole number from {} to {}", range.start(), range.end());
+    let expected = plantao_text::text!("server-value-number", min = range.start(), max = range.end());
     SettingParser::new(expected, move |value| match value {
         SettingValue::Integer(number) if range.contains(number) => T::try_from(*number).ok(),
         _ => None,
@@ -155,22 +158,23 @@ pub fn number<T: TryFrom<u64> + 'static>(range: RangeInclusive<u64>) -> SettingP
 
 /// Accepts a duration with its unit, within `range`.
 pub fn duration(range: RangeInclusive<Duration>) -> SettingParser<Duration> {
-    with_unit("a time with its unit, as \"10s\"", "", range, plantao_net::time::parse_duration)
+    with_unit(Phrase("server-value-duration"), "", range, plantao_net::time::parse_duration)
 }
 
 /// Accepts a size in bytes with its unit, within `range`.
 pub fn byte_size(range: RangeInclusive<u64>) -> SettingParser<u64> {
     // A bare number may be meant in any unit, and a small `b` may mean bits.
     let parse = |text: &str| Some(text.parse::<ByteSize>().ok().filter(|_| text.trim().ends_with('B'))?.as_u64());
-    with_unit("a size with its unit, as \"64 MiB\"", " B", range, parse)
+    with_unit(Phrase("server-value-size"), " B", range, parse)
 }
 
 fn with_unit<T: PartialOrd + Debug + 'static>(
-    expected: &str,
+    kind: Phrase,
     unit: &str,
     range: RangeInclusive<T>,
     parse: impl Fn(&str) -> Option<T> + 'static,
 ) -> SettingParser<T> {
-    let expected = format!("{expected}, from {:?}{unit} to {:?}{unit}", range.start(), range.end());
+    let [min, max] = [range.start(), range.end()].map(|limit| format!("{limit:?}{unit}"));
+    let expected = plantao_text::text!("server-value-range", kind, min, max);
     text(expected, move |text| parse(text).filter(|value| range.contains(value)))
 }

@@ -2,6 +2,7 @@
 //! the first.
 
 use super::parsers::{SettingParser, SettingValue};
+use plantao_text::{Phrase, Text, text};
 use std::collections::BTreeMap;
 use std::fmt;
 use toml::de::{DeTable, DeValue};
@@ -60,10 +61,10 @@ pub enum ValueOrigin {
 impl fmt::Display for ValueOrigin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Line(line) => write!(f, "line {line}"),
-            Self::Environment(name) => write!(f, "environment variable {name}"),
-            Self::Flag => f.write_str("flag --set"),
-            Self::Absent => f.write_str("not given"),
+            Self::Line(line) => write!(f, "{}", text!("server-origin-line", line)),
+            Self::Environment(name) => write!(f, "{}", text!("server-origin-environment", name)),
+            Self::Flag => write!(f, "{}", Phrase("server-origin-flag")),
+            Self::Absent => write!(f, "{}", Phrase("server-origin-absent")),
         }
     }
 }
@@ -75,7 +76,7 @@ pub struct ConfigFault {
     pub key: String,
     pub origin: ValueOrigin,
     /// Describes the error and the expected value. It never quotes a secret: values of keys in `slots` are not shown.
-    pub message: String,
+    pub message: Text,
 }
 
 impl fmt::Display for ConfigFault {
@@ -108,11 +109,7 @@ impl SettingValues {
         for (section, table) in document.get_ref() {
             let line = line_at(section.span().start);
             let DeValue::Table(table) = table.get_ref() else {
-                self.add_fault(
-                    section.get_ref(),
-                    ValueOrigin::Line(line),
-                    "keys must be inside a section, such as [node]",
-                );
+                self.add_fault(section.get_ref(), ValueOrigin::Line(line), Phrase("server-setting-outside-section"));
                 continue;
             };
             for (key, value) in table {
@@ -121,7 +118,7 @@ impl SettingValues {
                 if self.find_key(&name).is_some() {
                     self.given.insert(name, (SettingValue::from_toml(value.get_ref()), origin));
                 } else {
-                    self.add_fault(&name, origin, "no such key; `plantaod check-config --reference` lists them");
+                    self.add_fault(&name, origin, Phrase("server-setting-unknown"));
                 }
             }
         }
@@ -146,8 +143,8 @@ impl SettingValues {
                 Some((name, text)) if self.find_key(name).is_some() => {
                     self.given.insert(name.to_string(), (SettingValue::from_text(text), ValueOrigin::Flag));
                 }
-                Some((name, _)) => self.add_fault(name, ValueOrigin::Flag, "no such key"),
-                None => self.add_fault(flag, ValueOrigin::Flag, "write it as section.key=value"),
+                Some((name, _)) => self.add_fault(name, ValueOrigin::Flag, Phrase("server-setting-unknown-flag")),
+                None => self.add_fault(flag, ValueOrigin::Flag, Phrase("server-setting-malformed-flag")),
             }
         }
     }
@@ -156,7 +153,7 @@ impl SettingValues {
     pub fn required<T: 'static>(&mut self, name: &str, parser: &SettingParser<T>) -> Option<T> {
         let value = self.optional(name, parser)?;
         if value.is_none() {
-            self.add_fault(name, ValueOrigin::Absent, &format!("it must be given: {}", parser.expected));
+            self.add_fault(name, ValueOrigin::Absent, text!("server-setting-required", expected = parser.expected));
         }
         value
     }
@@ -172,11 +169,11 @@ impl SettingValues {
         match parser.read(&value) {
             Ok(read) => Some(Some(read)),
             Err(faults) if faults.is_empty() => {
-                self.add_fault(name, origin, &format!("not {}", parser.expected));
+                self.add_fault(name, origin, text!("server-setting-invalid", expected = parser.expected));
                 None
             }
             Err(faults) => {
-                faults.iter().for_each(|message| self.add_fault(name, origin.clone(), message));
+                faults.into_iter().for_each(|message| self.add_fault(name, origin.clone(), message));
                 None
             }
         }
@@ -202,8 +199,8 @@ impl SettingValues {
     }
 
     /// Records a fault of `key`.
-    pub fn add_fault(&mut self, key: &str, origin: ValueOrigin, message: &str) {
-        self.faults.push(ConfigFault { key: key.to_string(), origin, message: message.to_string() });
+    pub fn add_fault(&mut self, key: &str, origin: ValueOrigin, message: impl Into<Text>) {
+        self.faults.push(ConfigFault { key: key.to_string(), origin, message: message.into() });
     }
 
     /// Returns all faults: unknown keys first, then the others in the order of the reference configuration.

@@ -5,6 +5,7 @@
 //! stores the preamble unchanged, because the bytes are evidence. Only an export may zero it.
 
 use plantao_net::media_type;
+use plantao_text::{Phrase, Text};
 use std::fmt;
 
 /// Bytes that [`ContentType::sniff`] looks at.
@@ -69,8 +70,8 @@ impl ContentType {
 }
 
 /// Names a detected type for an error message. `None` stands for an unsupported format.
-pub fn describe_detected_type(found: Option<ContentType>) -> &'static str {
-    found.map_or("an unsupported format", ContentType::as_str)
+pub fn describe_detected_type(found: Option<ContentType>) -> Text {
+    found.map_or_else(|| Phrase("store-unsupported-format").into(), |found| Text::from_display(&found))
 }
 
 impl fmt::Display for ContentType {

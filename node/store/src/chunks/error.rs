@@ -4,17 +4,17 @@
 use crate::storage::directory_lock::LockError;
 use crate::storage::fs::FsError;
 use plantao_node_types::ChunkId;
-use plantao_text::text;
+use plantao_text::{Phrase, text};
 use std::io;
 
 /// Why the chunk directory could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenStoreError {
     /// Part of the directory cannot be created, read or listed.
-    #[error("cannot use the chunk directory")]
+    #[error("{}", Phrase("store-chunks-directory"))]
     Directory(#[from] FsError),
     /// Another node has locked the directory. Two nodes on one directory would count one copy twice.
-    #[error("the chunk directory cannot be locked")]
+    #[error("{}", Phrase("store-chunks-lock"))]
     Lock(#[source] LockError),
 }
 
@@ -22,34 +22,34 @@ pub enum OpenStoreError {
 #[derive(Debug, thiserror::Error)]
 pub enum PutError {
     /// The chunk is empty or too large.
-    #[error("a chunk has 1 to {bytes_max} bytes, not {bytes}")]
+    #[error("{}", text!("store-put-size", bytes_max, bytes))]
     Size { bytes: usize, bytes_max: usize },
     /// The bytes do not hash to the given chunk id.
-    #[error("the bytes are not chunk {id}")]
+    #[error("{}", text!("store-put-other-digest", id))]
     DigestMismatch { id: ChunkId },
     /// The disk is full, or its free space is reserved for the Raft log and the database. Nothing was stored, and the node keeps
     /// serving.
-    #[error("the disk of the chunk directory is full: {free_bytes} bytes are free and {reserve_bytes} are reserved")]
+    #[error("{}", text!("store-put-full", free_bytes, reserve_bytes))]
     Full {
         free_bytes: u64,
         /// The free space that chunks must not use.
         reserve_bytes: u64,
     },
     /// The system cannot write the file.
-    #[error("cannot {operation} a chunk file")]
+    #[error("{}", text!("store-put-write", operation))]
     Write {
         /// The failed step, as a verb for the error message.
         operation: &'static str,
         source: io::Error,
     },
     /// This put's sync failed. The directory refuses all puts until the node restarts.
-    #[error("a sync of the chunk directory failed")]
+    #[error("{}", Phrase("store-chunks-sync"))]
     Sync(#[source] io::Error),
     /// An earlier sync failed, so cached pages may never reach the disk.
-    #[error("the node accepts no chunks since a disk sync failed; restart it")]
+    #[error("{}", Phrase("store-put-poisoned"))]
     Poisoned,
     /// The chunk directory was removed while the node runs.
-    #[error("the chunk directory is gone")]
+    #[error("{}", Phrase("store-put-directory-lost"))]
     DirectoryLost,
     /// The worker thread ended without a result. The chunk may or may not be stored, and a retry is safe.
     #[error("the worker that wrote the chunk was stopped")]
@@ -115,7 +115,7 @@ pub enum RemoveError {
     #[error("{}", text!("store-remove-remove", id))]
     Remove { id: ChunkId, source: io::Error },
     /// The file was deleted, but the deletion may not be durable.
-    #[error("a sync of the chunk directory failed")]
+    #[error("{}", Phrase("store-chunks-sync"))]
     Sync(#[source] io::Error),
     /// A sync failed earlier.
     #[error("nothing is removed since a sync failed; restart the node")]

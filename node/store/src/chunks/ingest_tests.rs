@@ -118,7 +118,7 @@ fn a_file_of_another_type_than_declared_is_refused_before_it_is_stored() {
     let text = b"not an image".to_vec();
     let nothing = IngestError::TypeMismatch { declared: ContentType::Jpeg, found: None };
     assert_eq!(split_into_chunks(declaration_of(&text), &text, &[5]).unwrap_err(), nothing);
-    assert!(nothing.to_string().contains("an unsupported format"));
+    assert!(nothing.to_string().contains("store-unsupported-format"));
 }
 
 /// The `Chunker` returns the chunk callback's error unchanged, and ends the upload.

@@ -6,6 +6,7 @@ use plantao_node_base::config::parsers::{
     YEAR, boolean, byte_size, duration, number, path, text, text_with_error_details,
 };
 use plantao_node_base::config::settings;
+use plantao_text::{Phrase, Text};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -50,11 +51,11 @@ settings! {
     pub struct LinkSettings in "links" {
         /// Bandwidth limits for images by node and time of day, such as "cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s". The name "archive" limits backups to disks and buckets.
         caps: LinkBandwidthCalendars = "bulk", default("\"else unlimited\""),
-            text_with_error_details("text, as \"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"", |text| {
-                LinkBandwidthCalendars::parse(text).map_err(|faults| faults.iter().map(ToString::to_string).collect())
+            text_with_error_details(Phrase("server-value-bandwidth"), |text| {
+                LinkBandwidthCalendars::parse(text).map_err(|faults| faults.iter().map(Text::from_display).collect())
             });
         /// Time zone of the hours in links.bulk.
         zone: CalendarZone = "zone", default("\"America/Sao_Paulo\""),
-            text("the name of a time zone, as \"America/Sao_Paulo\"", |text| CalendarZone::parse(text).ok());
+            text(Phrase("server-value-zone"), |text| CalendarZone::parse(text).ok());
     }
 }

@@ -15,6 +15,7 @@ use super::aead::{self, KEY_BYTES, TAG_BYTES};
 use super::data_key::{DataKey, hkdf_expand};
 use plantao_node_types::keys::KeyOwner;
 use plantao_node_types::{ClusterId, KeyId, NodeId, PatientId, UnitId};
+use plantao_text::{Phrase, text};
 use sha2::{Digest, Sha256};
 use std::ops::Range;
 use subtle::ConstantTimeEq;
@@ -148,35 +149,35 @@ pub struct FrameContext<'a> {
 /// Why a frame could not be decrypted. No variant reveals anything about the plaintext.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum DecryptError {
-    #[error("the frame has {bytes} bytes, fewer than any frame")]
+    #[error("{}", text!("store-frame-truncated", bytes))]
     Truncated { bytes: usize },
     /// The magic is missing.
-    #[error("these bytes are not an encrypted frame")]
+    #[error("{}", Phrase("store-frame-magic"))]
     NotAFrame,
     /// A later version of the program wrote the frame.
-    #[error("the frame uses algorithm {0}, which this version does not know")]
+    #[error("{}", text!("store-frame-algorithm", algorithm = _0))]
     UnknownAlgorithm(u8),
     /// A later version of the program wrote the frame.
-    #[error("the frame is of kind {0}, which this version does not know")]
+    #[error("{}", text!("store-frame-unknown-kind", kind = _0))]
     UnknownKind(u8),
     /// The frame's kind differs from the context's.
-    #[error("the frame is of kind {found:?}, not {expected:?}")]
+    #[error("{}", text!("store-frame-other-kind", found = format!("{found:?}"), expected = format!("{expected:?}")))]
     KindMismatch { expected: FrameKind, found: FrameKind },
     /// Another key, or another version of the key, encrypted the frame.
-    #[error("the frame was encrypted under key {found} version {version}")]
+    #[error("{}", text!("store-frame-other-key", found, version))]
     KeyMismatch {
         /// The key id that the frame names.
         found: KeyId,
         version: u32,
     },
     /// The key id matches but the commitment does not: the frame was moved from another context, or its header is damaged.
-    #[error("the frame does not belong in this place, or its head is damaged")]
+    #[error("{}", Phrase("store-frame-misplaced"))]
     Commitment,
     /// The commitment matches, but the ciphertext fails authentication.
-    #[error("the frame's content is damaged")]
+    #[error("{}", Phrase("store-frame-damaged"))]
     Damaged,
     /// The plaintext is not padded the way this program pads it.
-    #[error("the frame's padding is malformed")]
+    #[error("{}", Phrase("store-frame-padding"))]
     Padding,
 }
 

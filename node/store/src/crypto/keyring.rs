@@ -17,7 +17,7 @@ use parking_lot::RwLock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_types::keys::{KeyOwner, Sealed, Tag, WrappedKey};
 use plantao_node_types::{ClusterId, KeyId};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use sha2::Sha256;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -41,16 +41,16 @@ pub enum KeyError {
     #[error("{}", Phrase("store-key-sealed"))]
     Sealed,
     /// The root key is not the one that wraps this cluster's epoch keys.
-    #[error("the root key does not open the key of epoch {epoch}")]
+    #[error("{}", text!("store-key-wrong-root", epoch))]
     WrongRootKey { epoch: u32, source: UnwrapError },
     /// The replicated state on this node does not contain this epoch's key yet.
-    #[error("the key of epoch {0} is not known here")]
+    #[error("{}", text!("store-key-unknown-epoch", epoch = _0))]
     UnknownEpoch(u32),
     /// The replicated state on this node does not contain the search key or the tag key yet.
-    #[error("the cluster's search and tag keys are not known here")]
+    #[error("{}", Phrase("store-key-no-cluster-keys"))]
     NoClusterKeys,
     /// The key cannot be unwrapped for this owner.
-    #[error("data key {key} does not open")]
+    #[error("{}", text!("store-key-unwrap", key))]
     Unwrap { key: KeyId, source: UnwrapError },
     /// A search term must be normalised to digits first.
     #[error("a search term must be 1 to 15 digits")]

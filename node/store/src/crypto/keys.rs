@@ -14,6 +14,7 @@ use super::frame::{DecryptError, FrameContext, FrameKind, FrameOwner, open, seal
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_types::keys::{KeyOwner, Sealed, WrappedKey};
 use plantao_node_types::{ClusterId, KeyId};
+use plantao_text::{Phrase, text};
 use zeroize::Zeroizing;
 
 /// The epoch of a new cluster.
@@ -28,13 +29,13 @@ const SCHEMA: u16 = 1;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum UnwrapError {
     /// The frame was wrapped by another key, moved to another place, or damaged.
-    #[error("a wrapped key does not open")]
+    #[error("{}", Phrase("store-unwrap-decrypt"))]
     Decrypt(#[source] DecryptError),
     /// The frame decrypts, but its plaintext does not have the length of a key.
-    #[error("a wrapped key holds {bytes} bytes instead of 36")]
+    #[error("{}", text!("store-unwrap-length", bytes))]
     Length { bytes: usize },
     /// The unwrapped key does not have the announced id.
-    #[error("key {announced} was announced, key {found} is inside")]
+    #[error("{}", text!("store-unwrap-other-key", announced, found))]
     KeyIdMismatch {
         /// The id that is stored beside the frame.
         announced: KeyId,
@@ -42,7 +43,7 @@ pub enum UnwrapError {
         found: KeyId,
     },
     /// The key is wrapped under another epoch.
-    #[error("the key is wrapped under epoch {found}, not {epoch}")]
+    #[error("{}", text!("store-unwrap-other-epoch", found, epoch))]
     EpochMismatch {
         /// The epoch whose key was tried.
         epoch: u32,

@@ -4,6 +4,7 @@
 //! The nodes of a demo or a test without root stay dumpable, because the relays that cut their links must see their sockets.
 //! `plantao doctor` reports that as D23.
 
+use plantao_text::Phrase;
 use rustix::process::{DumpableBehavior, Resource, Rlimit, set_dumpable_behavior, setrlimit};
 use std::io;
 
@@ -11,10 +12,10 @@ use std::io;
 #[derive(Debug, thiserror::Error)]
 pub enum ProcessProtectionError {
     /// The size limit for core dumps could not be set.
-    #[error("cannot set the size of core dumps to zero")]
+    #[error("{}", Phrase("store-process-core-limit"))]
     CoreLimit(#[source] io::Error),
     /// The process could not be marked as not dumpable.
-    #[error("cannot mark the process as not dumpable")]
+    #[error("{}", Phrase("store-process-dumpable"))]
     Dumpable(#[source] io::Error),
 }
 

@@ -3,6 +3,7 @@
 use super::SlotSource;
 use plantao_node_base::config::parsers::{SettingParser, byte_size};
 use plantao_node_base::config::{SettingValue, settings};
+use plantao_text::Phrase;
 use std::path::Path;
 
 settings! {
@@ -20,9 +21,7 @@ settings! {
 
 /// Parses the location of a slot's secret. The configuration never contains the secret itself.
 pub fn slot_source_parser() -> SettingParser<SlotSource> {
-    let wanted = "{ key_file = \"/path\" }, { passphrase_file = \"/path\" } or { credential = \"name\" }; \
-                  a secret itself is never written here";
-    SettingParser::new(wanted, |value| match value {
+    SettingParser::new(Phrase("server-value-secret"), |value| match value {
         SettingValue::InlineTable(kind, text) => match kind.as_str() {
             "key_file" if Path::new(text).is_absolute() => Some(SlotSource::KeyFile(text.into())),
             "passphrase_file" if Path::new(text).is_absolute() => Some(SlotSource::PassphraseFile(text.into())),

@@ -12,7 +12,7 @@ use super::slots::{KeySlot, SLOT_BYTES, SlotError};
 use crate::storage::fs::{
     FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, write_durably,
 };
-use plantao_text::text;
+use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
 
 /// The two files of a slot: `NAME.slot` and `NAME.slot2` in one directory.
@@ -48,13 +48,13 @@ pub enum UnusedSlotCopyState {
 #[derive(Debug, thiserror::Error)]
 pub enum SlotFileError {
     /// Neither copy exists.
-    #[error("there is no key slot at {path}")]
+    #[error("{}", text!("store-slot-file-missing", path))]
     Missing {
         /// Where the first copy would be.
         path: PathBuf,
     },
     /// No copy is valid. `source` says why a readable copy does not decode.
-    #[error("every copy of the key slot at {path} is damaged")]
+    #[error("{}", text!("store-slot-file-damaged", path))]
     NoValidCopy {
         /// The path of the first copy.
         path: PathBuf,
@@ -78,12 +78,12 @@ pub enum SlotFileError {
 
 impl SlotFileError {
     /// Returns advice for the operator.
-    pub fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::Missing { .. } => "a unit gets its slots from `plantaod init` or `join`; restore the slots directory",
-            Self::NoValidCopy { .. } => "restore the slots directory, or join the node again under a fresh id",
-            Self::Read { .. } => "check the disk and the directory's owner and mode (700)",
-            Self::Write { .. } => "check the disk's free space and the directory's owner and mode (700)",
+            Self::Missing { .. } => Phrase("store-slot-file-fix-missing"),
+            Self::NoValidCopy { .. } => Phrase("store-slot-file-fix-damaged"),
+            Self::Read { .. } => Phrase("store-slot-file-fix-read"),
+            Self::Write { .. } => Phrase("store-slot-file-fix-write"),
         }
     }
 }

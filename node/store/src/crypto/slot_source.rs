@@ -60,7 +60,7 @@ pub enum SlotSourceError {
     #[error("{}", text!("system-cannot-read", path))]
     Read { path: PathBuf, source: io::Error },
     /// The file is inside the data directory, so it would be stolen with the disk that it protects.
-    #[error("{path} lies inside the data directory {data_dir}")]
+    #[error("{}", text!("store-source-inside-data", path, data_dir))]
     InsideDataDir {
         /// The file's path, with symbolic links resolved.
         path: PathBuf,
@@ -76,19 +76,19 @@ pub enum SlotSourceError {
     #[error("{}", text!("store-source-too-large", path))]
     TooLarge { path: PathBuf },
     /// The file does not hold 32 bytes, whether raw, in hexadecimal or in base64.
-    #[error("{path} does not hold a key of 32 bytes, plain, in hexadecimal or in base64")]
+    #[error("{}", text!("store-source-not-a-key", path))]
     NotAKey { path: PathBuf },
     /// All 32 bytes of the key are equal.
-    #[error("{path} holds the same byte 32 times, which is not a random key")]
+    #[error("{}", text!("store-source-not-random", path))]
     NotRandom { path: PathBuf },
     /// The passphrase is too short, or is not a single line of text.
-    #[error("{path} does not hold one line of at least 12 characters")]
+    #[error("{}", text!("store-source-not-a-passphrase", path))]
     NotAPassphrase { path: PathBuf },
     /// The process was not started with credentials.
-    #[error("credential {name} is configured, but systemd gave this process no credentials directory")]
+    #[error("{}", text!("store-source-no-credentials", name))]
     NoCredentials { name: String },
     /// The credential's name could point outside the credentials directory.
-    #[error("a credential's name has letters, digits, dots, hyphens and underscores, and does not begin with a dot")]
+    #[error("{}", Phrase("store-source-credential-name"))]
     CredentialName,
 }
 
@@ -96,18 +96,16 @@ type SourceResult<T> = Result<T, SlotSourceError>;
 
 impl SlotSourceError {
     /// Returns advice for the operator.
-    pub fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::Read { .. } => Phrase("store-check-medium-mounted-and-daemon").local(),
-            Self::InsideDataDir { .. } => "move the file to another medium and change the path in the configuration",
-            Self::NotAFile { .. } => "give the path of the file itself",
-            Self::Exposed { .. } => Phrase("store-run-chmod-600-on-file").local(),
-            Self::TooLarge { .. } | Self::NotAKey { .. } | Self::NotRandom { .. } => {
-                "make a new key: `openssl rand -hex 32 > FILE`; the slot must then be made again"
-            }
-            Self::NotAPassphrase { .. } => "write the passphrase, of 12 characters or more, as the file's only line",
-            Self::NoCredentials { .. } => "add `LoadCredential=` to the unit file and start the daemon by systemd",
-            Self::CredentialName => "use the name given in the unit file's `LoadCredential=`",
+            Self::Read { .. } => Phrase("store-check-medium-mounted-and-daemon"),
+            Self::InsideDataDir { .. } => Phrase("store-source-fix-inside-data"),
+            Self::NotAFile { .. } => Phrase("store-source-fix-not-a-file"),
+            Self::Exposed { .. } => Phrase("store-run-chmod-600-on-file"),
+            Self::TooLarge { .. } | Self::NotAKey { .. } | Self::NotRandom { .. } => Phrase("store-source-fix-key"),
+            Self::NotAPassphrase { .. } => Phrase("store-source-fix-passphrase"),
+            Self::NoCredentials { .. } => Phrase("store-source-fix-no-credentials"),
+            Self::CredentialName => Phrase("store-source-fix-credential-name"),
         }
     }
 }

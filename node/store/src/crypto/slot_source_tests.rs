@@ -43,7 +43,6 @@ impl Media {
 
     fn refusal(&self, source: &SlotSource) -> SlotSourceError {
         let error = self.read(source).err().expect("it must be refused");
-        assert!(!error.help().is_empty());
         let text = format!("{error} {error:?}");
         assert!(!text.contains("0123456789") && !text.contains("3031323334"), "the secret is in a refusal: {text}");
         error

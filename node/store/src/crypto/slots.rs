@@ -24,7 +24,7 @@ use bytes::BufMut as _;
 use hkdf::Hkdf;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_types::{ClusterId, NodeId};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
@@ -101,32 +101,32 @@ const MEMORY_KIB_MAX: u32 = 1024 * 1024;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SlotError {
     /// The bytes are truncated, altered, or not a slot.
-    #[error("the slot is damaged: {0}")]
+    #[error("{}", text!("store-slot-damaged", damage = _0))]
     Damaged(SlotDamage),
     /// A later version of the program wrote the slot.
-    #[error("the slot has format version {0}, which this version does not know")]
+    #[error("{}", text!("store-slot-version", version = _0))]
     UnknownVersion(u8),
     /// The slot is intact, but was made with another secret.
     #[error("{}", Phrase("store-slot-wrong-secret"))]
     WrongSecret,
     /// A passphrase was given for a slot that needs a key, or the other way round.
-    #[error("the slot opens with a {expected:?}, a {given:?} was given")]
+    #[error("{}", text!("store-slot-other-secret", expected = format!("{expected:?}"), given = format!("{given:?}")))]
     OtherSecretKind {
         /// The kind of secret that the slot was made with.
         expected: SecretKind,
         given: SecretKind,
     },
     /// The slot belongs to another cluster.
-    #[error("the slot belongs to cluster {found}, not {expected}")]
+    #[error("{}", text!("store-slot-other-cluster", found, expected))]
     OtherCluster { expected: ClusterId, found: ClusterId },
     /// The slot was copied from another node.
-    #[error("the slot belongs to node {found}, not {expected}")]
+    #[error("{}", text!("store-slot-other-node", found, expected))]
     OtherNode { expected: NodeId, found: NodeId },
     /// The slot holds another kind of key, such as the root key where the storage key is needed.
-    #[error("the slot holds a {found:?} key, not a {expected:?} key")]
+    #[error("{}", text!("store-slot-other-purpose", found = format!("{found:?}"), expected = format!("{expected:?}")))]
     OtherPurpose { expected: SlotPurpose, found: SlotPurpose },
     /// Argon2id failed.
-    #[error("cannot derive a key from the passphrase: {0}")]
+    #[error("{}", text!("store-slot-derivation", error = _0))]
     KeyDerivation(argon2::Error),
 }
 
@@ -134,19 +134,19 @@ pub enum SlotError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SlotDamage {
     /// Too few or too many bytes.
-    #[error("it has {0} bytes, a slot has 246")]
+    #[error("{}", text!("store-slot-length", bytes = _0))]
     Length(usize),
     /// The bytes do not start with a slot's magic.
-    #[error("it does not begin like a slot")]
+    #[error("{}", Phrase("store-slot-magic"))]
     Magic,
     /// The digest does not match.
-    #[error("its digest does not match")]
+    #[error("{}", Phrase("store-slot-digest"))]
     Digest,
     /// The digest matches, but the head is invalid.
-    #[error("its header is invalid")]
+    #[error("{}", Phrase("store-slot-head"))]
     Head,
     /// The secret is correct, but the wrapped key does not decrypt.
-    #[error("the key inside does not open")]
+    #[error("{}", Phrase("store-slot-key"))]
     Key,
 }
 
@@ -154,19 +154,15 @@ type SlotResult<T> = Result<T, SlotError>;
 
 impl SlotError {
     /// Returns advice for the operator.
-    pub fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::Damaged(_) => Phrase("store-restore-slot-file-from-second").local(),
-            Self::UnknownVersion(_) => "run the version of plantaod that made the slot, or a later one",
-            Self::WrongSecret => Phrase("store-check-passphrase").local(),
-            Self::OtherSecretKind { .. } => "name the source the slot was made with in the configuration",
-            Self::OtherCluster { .. } | Self::OtherNode { .. } => {
-                "do not copy slots between directories: join the node again and it makes its own"
-            }
-            Self::OtherPurpose { .. } => "check whether the slot files were renamed or swapped",
-            Self::KeyDerivation(_) => {
-                "free memory: opening the slot takes as much as its parameters say, 64 MiB by default"
-            }
+            Self::Damaged(_) => Phrase("store-restore-slot-file-from-second"),
+            Self::UnknownVersion(_) => Phrase("store-slot-fix-version"),
+            Self::WrongSecret => Phrase("store-check-passphrase"),
+            Self::OtherSecretKind { .. } => Phrase("store-slot-fix-other-secret"),
+            Self::OtherCluster { .. } | Self::OtherNode { .. } => Phrase("store-slot-fix-copied"),
+            Self::OtherPurpose { .. } => Phrase("store-slot-fix-other-purpose"),
+            Self::KeyDerivation(_) => Phrase("store-slot-fix-derivation"),
         }
     }
 }

@@ -21,6 +21,7 @@ use super::state::scanner::{RowScanner, ScanResult};
 use super::state::{EngineKind, EntryId, Error, RowSource, RowsVerification, StateMeta, StateStore, instance};
 use super::threads::Parallelism;
 use plantao_node_types::{ClusterId, NodeId};
+use plantao_text::{Phrase, text};
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -68,37 +69,37 @@ pub enum StateOrigin {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RebuildReason {
     /// There are engine directories, or a snapshot, but no CHECKPOINT.
-    #[error("the checkpoint file is missing")]
+    #[error("{}", Phrase("store-rebuild-no-checkpoint"))]
     CheckpointMissing,
     /// Neither slot of CHECKPOINT is valid.
-    #[error("the checkpoint file is damaged")]
+    #[error("{}", Phrase("store-rebuild-damaged-checkpoint"))]
     CheckpointDamaged,
     /// CHECKPOINT names a directory that is not there.
-    #[error("the engine directory is missing")]
+    #[error("{}", Phrase("store-rebuild-no-directory"))]
     DirectoryMissing,
     /// The running node wrote the DISTRUST file.
-    #[error("an engine fault was noted while the node ran")]
+    #[error("{}", Phrase("store-rebuild-distrusted"))]
     DistrustMarker,
     /// Several starts in a row died while opening the directory.
-    #[error("{attempts} starts ended while the engine was opened")]
+    #[error("{}", text!("store-rebuild-never-opened", attempts))]
     NeverOpened { attempts: u64 },
     /// The rows have the layout of an earlier version. They are not damaged.
-    #[error("it has the layout of an earlier version")]
+    #[error("{}", Phrase("store-rebuild-earlier-layout"))]
     EarlierLayout,
     /// The engine does not open, or fails while it is read.
-    #[error("the engine does not open or read")]
+    #[error("{}", Phrase("store-rebuild-engine"))]
     Engine,
     /// The engine panicked while it was opened or read.
-    #[error("the engine panicked")]
+    #[error("{}", Phrase("store-rebuild-panicked"))]
     Panicked,
     /// A row fails to decrypt, or the meta row is missing.
-    #[error("a row of kind {prefix:#04x} is damaged or missing")]
+    #[error("{}", text!("store-rebuild-damaged-row", prefix = format!("{prefix:#04x}")))]
     Damaged {
         /// The first byte of the row's key.
         prefix: u8,
     },
     /// The number of rows differs from the meta row.
-    #[error("there are {found} rows where {expected} were written")]
+    #[error("{}", text!("store-rebuild-count", found, expected))]
     Count {
         /// The row count in the meta row.
         expected: u64,
@@ -106,10 +107,10 @@ pub enum RebuildReason {
         found: u64,
     },
     /// The row count is right, but the content digest differs.
-    #[error("the rows do not have the digest that was written with them")]
+    #[error("{}", Phrase("store-rebuild-content"))]
     Content,
     /// The engine lost synced writes: its applied index is below CHECKPOINT's.
-    #[error("the state is at {found:?}, behind the checkpoint at {checkpoint:?}")]
+    #[error("{}", text!("store-rebuild-behind", found = format!("{found:?}"), checkpoint = format!("{checkpoint:?}")))]
     BehindCheckpoint {
         /// Index in CHECKPOINT.
         checkpoint: Option<u64>,
@@ -117,7 +118,7 @@ pub enum RebuildReason {
         found: Option<u64>,
     },
     /// The engine is at CHECKPOINT's index, but the entry id, the row count or a digest differs.
-    #[error("the state differs from the checkpoint at the same index")]
+    #[error("{}", Phrase("store-rebuild-mismatch"))]
     CheckpointMismatch,
 }
 
@@ -125,10 +126,10 @@ pub enum RebuildReason {
 #[derive(Debug, thiserror::Error)]
 pub enum OpenStateError {
     /// The directory belongs to another cluster or node, and was left unchanged. Check the configured data directory.
-    #[error("the state directory belongs to node {node} of cluster {cluster}")]
+    #[error("{}", text!("store-state-foreign", node, cluster))]
     Foreign { cluster: ClusterId, node: NodeId },
     /// The identity file has an older incarnation than the state, so the data directory mixes copies. Nothing was changed.
-    #[error("the state is of incarnation {found}, the identity of incarnation {ours}")]
+    #[error("{}", text!("store-state-newer-incarnation", found, ours))]
     NewerIncarnation {
         /// The incarnation in the state.
         found: u64,
@@ -136,13 +137,13 @@ pub enum OpenStateError {
         ours: u64,
     },
     /// Another process has the state open. Nothing was changed.
-    #[error("the state directory is in use by another process")]
+    #[error("{}", Phrase("store-state-busy"))]
     Busy,
     /// A file could not be read or written.
     #[error(transparent)]
     File(#[from] FsError),
     /// A fresh directory could not be filled.
-    #[error("the state cannot be rebuilt")]
+    #[error("{}", Phrase("store-state-rebuild"))]
     Rebuild(#[source] Error),
 }
 

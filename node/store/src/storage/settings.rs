@@ -4,6 +4,7 @@ use super::state::EngineKind;
 use plantao_node_base::config::parsers::{SettingParser, byte_size, one_of_words};
 use plantao_node_base::config::{SettingValue, settings};
 use plantao_node_types::level::{LEVEL_NEWEST, LEVEL_SERVED};
+use plantao_text::text;
 
 settings! {
     /// How the node stores its log and rows.
@@ -25,7 +26,7 @@ settings! {
 
 /// Refuses a maximum below [`LEVEL_SERVED`], because such a node would never serve requests.
 fn level_max() -> SettingParser<u32> {
-    SettingParser::new(format!("0, or a whole number from {LEVEL_SERVED} to {LEVEL_NEWEST}"), |value| match *value {
+    SettingParser::new(text!("server-value-level", min = LEVEL_SERVED, max = LEVEL_NEWEST), |value| match *value {
         SettingValue::Integer(0) => Some(LEVEL_NEWEST),
         SettingValue::Integer(level) => {
             level.try_into().ok().filter(|level| (LEVEL_SERVED..=LEVEL_NEWEST).contains(level))

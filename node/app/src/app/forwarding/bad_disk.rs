@@ -54,8 +54,8 @@ pub(crate) fn forward_while_disk_is_bad(local: Handler, consensus: Consensus, fo
             None | Some(DiskFault::Full) => local(request),
             Some(_) if path == GET_CONDITION => local(request),
             Some(fault) => {
-                let text = text!("raft-disk-fails-and-no-other-node", fault = fault.describe());
-                refuse(refusal_status(Code::Unavailable, text, code::DISK_HANGS))
+                let why = text!("server-refusal-bad-disk", fault = fault.describe());
+                refuse(refusal_status(Code::Unavailable, text!("server-refusal-no-other-node", why), code::DISK_HANGS))
             }
         }
     })

@@ -9,7 +9,7 @@ use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_raft::transport::{PeerIdentity, Plane, PlaneLayer};
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc::Router;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::body::Body;
@@ -59,8 +59,7 @@ impl ForwardedRequests {
     async fn serve_forwarded(self, mut request: Request<Body>) -> Response<Body> {
         let admission = self.check_forwarding_node(&mut request);
         let Ok(_permit) = self.in_flight.try_acquire() else {
-            return Status::resource_exhausted("too many client requests forwarded by other nodes; try another node")
-                .into_http();
+            return localized_status(Code::ResourceExhausted, Phrase("server-refusal-too-many-forwarded")).into_http();
         };
         let Ok(response) = match admission {
             Err(refusal) => return refusal.into_http(),
@@ -88,9 +87,7 @@ impl ForwardedRequests {
             return Ok(None);
         }
         if !self.consensus.member(sender).is_some_and(|member| member.keyed) {
-            return Err(Status::permission_denied(format!(
-                "node {sender} has no root key, so it may not forward client requests; connect to another node"
-            )));
+            return Err(localized_status(Code::PermissionDenied, text!("server-refusal-keyless-forwarder", sender)));
         }
         let caller = node.and_then(|node| node.relayed_caller_identity(chain).ok());
         let missing = || localized_status(Code::InvalidArgument, Phrase("server-certificate-of-program-missing"));

@@ -10,10 +10,12 @@ use plantao_node_clinic::pipeline::deadline;
 use plantao_node_raft::consensus::{Consensus, LocalIdentity};
 use plantao_node_raft::transport::{Lane, PeerChannels, PeerIdentity};
 use plantao_node_store::storage::state::RowsVerification;
+use plantao_proto::refusal::localized_status;
+use plantao_text::{Phrase, Text, text};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
-use tonic::Status;
+use tonic::Code;
 use tonic::body::Body;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
@@ -90,11 +92,11 @@ impl RequestForwarder {
 
     fn no_target_response(&self) -> Response<Body> {
         let why = if self.verification.is_verified() {
-            "this node cannot serve now".to_owned()
+            Phrase("server-refusal-cannot-serve").into()
         } else {
             describe_start_progress(&self.verification)
         };
-        node_starting_refusal(format!("{why}, and no other node can take the request")).into_http()
+        node_starting_refusal(text!("server-refusal-no-other-node", why)).into_http()
     }
 
     /// Forwards a request, and returns the other node's response or an error that says why there is none.
@@ -114,10 +116,7 @@ impl RequestForwarder {
         match answer.await {
             Ok(response) => response,
             Err(error) if failed_before_sending(&error) => self.no_target_response(),
-            Err(_) => Status::unavailable(
-                "the node that was handling the request disconnected; send it again with the same request id",
-            )
-            .into_http(),
+            Err(_) => localized_status(Code::Unavailable, Phrase("server-refusal-disconnected")).into_http(),
         }
     }
 }
@@ -129,8 +128,8 @@ fn failed_before_sending(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// Describes the progress of this node's start, for use in refusals.
-pub(crate) fn describe_start_progress(verification: &RowsVerification) -> String {
-    let Some(verifying) = verification.progress() else { return "this node is starting".to_owned() };
-    let left = verifying.remaining().map_or_else(String::new, |left| format!(", about {} s left", left.as_secs() + 1));
-    format!("this node is still verifying its data after a start: {} % done{left}", verifying.percent())
+pub(crate) fn describe_start_progress(verification: &RowsVerification) -> Text {
+    let Some(verifying) = verification.progress() else { return Phrase("server-refusal-starting").into() };
+    let left = verifying.remaining().map(|left| left.as_secs() + 1);
+    text!("server-refusal-verifying", percent = verifying.percent(), left)
 }

@@ -2,6 +2,7 @@
 
 use plantao_node_base::config::parsers::{boolean, duration, number, path, text};
 use plantao_node_base::config::settings;
+use plantao_text::Phrase;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -18,7 +19,7 @@ settings! {
     /// Limits on a unit's work while its node has no majority.
     pub struct OutboxSettings in "outbox" {
         /// Short name of the unit whose work this node accepts while it is cut off. If unset, it is the unit named like the node's site, or like the node.
-        unit: Option<String> = "unit", optional("\"jardins\""), text("the short name of a unit", |text| {
+        unit: Option<String> = "unit", optional("\"jardins\""), text(Phrase("server-value-unit"), |text| {
             let fits = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
             ((1..=32).contains(&text.len()) && text.bytes().all(fits)).then(|| text.to_owned())
         });

@@ -3,6 +3,7 @@
 use plantao_net::archive::is_bucket_url;
 use plantao_node_base::config::parsers::{YEAR, boolean, duration, number, text};
 use plantao_node_base::config::settings;
+use plantao_text::Phrase;
 use std::time::Duration;
 
 settings! {
@@ -14,7 +15,7 @@ settings! {
         hour: u16 = "hour", default("3"), number(0..=23);
         /// Backup disk or bucket that this node restores from in the ransomware drill. If unset, that drill runs only on request.
         copy: Option<String> = "copy", optional("\"/media/backup\""),
-            text("an absolute path or s3://BUCKET/PREFIX", |text| {
+            text(Phrase("server-value-copy"), |text| {
                 (text.starts_with('/') || is_bucket_url(text)).then(|| text.to_owned())
             });
         /// Recovery point objective (RPO) for drills: how much recent work a restore may lose.

@@ -103,7 +103,7 @@ fn unreachable_reason(ip: IpAddr, caller: IpAddr) -> Option<Text> {
     if ip.is_loopback() && !caller.is_loopback() {
         return Some(Phrase("service-call-back-loopback").into());
     }
-    address::unusable_reason(ip).map(|reason| Text::Literal(reason.to_owned()))
+    address::unusable_reason(ip).map(Text::from)
 }
 
 async fn read_nonce(places: &[SocketAddr]) -> io::Result<Vec<u8>> {

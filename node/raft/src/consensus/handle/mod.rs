@@ -27,7 +27,7 @@ use fitness::FitnessTracker;
 use leader_transfer::TransferState;
 use plantao_node_store::storage::metadata::level::FormatLevels;
 use plantao_node_types::cbor::DecodeError;
-use plantao_text::{Phrase, text};
+use plantao_text::{Phrase, Text, text};
 use row_verification::VerificationTracker;
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -133,8 +133,8 @@ pub struct ApplyTimeout {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", text!("raft-stopped", reason))]
 pub struct RaftStopped {
-    /// openraft's error message.
-    pub reason: String,
+    /// openraft's error message, or the node's own reason to stop.
+    pub reason: Text,
 }
 
 /// The running Raft instance, and everything that this node tracks beside it. All clones of a [`Consensus`] share one value.
@@ -369,7 +369,7 @@ impl Consensus {
 
     /// Begins a snapshot of this node's state, unless one is being made.
     pub(super) async fn trigger_snapshot(&self) -> Result<(), RaftStopped> {
-        self.raft.trigger().snapshot().await.map_err(|fatal| RaftStopped { reason: fatal.to_string() })
+        self.raft.trigger().snapshot().await.map_err(|fatal| RaftStopped { reason: Text::from_display(&fatal) })
     }
 
     /// Takes the next step towards purging the log up to the applied `index`: first a snapshot, then the purge. Returns whether
@@ -385,7 +385,11 @@ impl Consensus {
         if status.snapshot_index < index {
             self.trigger_snapshot().await?;
         } else {
-            self.raft.trigger().purge_log(index).await.map_err(|fatal| RaftStopped { reason: fatal.to_string() })?;
+            self.raft
+                .trigger()
+                .purge_log(index)
+                .await
+                .map_err(|fatal| RaftStopped { reason: Text::from_display(&fatal) })?;
         }
         Ok(false)
     }
@@ -536,7 +540,7 @@ impl Consensus {
             match fatal {
                 // An orderly shutdown is not fatal.
                 Fatal::Stopped => std::future::pending().await,
-                fatal => RaftStopped { reason: fatal.to_string() },
+                fatal => RaftStopped { reason: Text::from_display(&fatal) },
             }
         }
     }

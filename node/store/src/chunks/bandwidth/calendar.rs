@@ -11,6 +11,7 @@
 //! A window may span midnight, and excludes its end. Windows must not overlap. There is no cap outside the windows of a calendar
 //! without `else`, nor on a link that no calendar covers.
 
+use plantao_text::{Phrase, text};
 use std::fmt;
 use std::time::Duration;
 
@@ -241,33 +242,33 @@ impl LinkBandwidthCalendars {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CalendarError {
     /// The entry is neither a window nor `else`.
-    #[error("\"{entry}\" is not an entry: write it as \"07:00-20:00 1 Mbit/s\" or \"else unlimited\"")]
+    #[error("{}", text!("store-calendar-entry", entry))]
     Entry { entry: String },
     /// The text is not a time of day.
-    #[error("\"{time}\" is not a time of the day, 00:00 to 24:00")]
+    #[error("{}", text!("store-calendar-time", time))]
     Time { time: String },
     /// The window is empty. A whole day is written 00:00-24:00.
-    #[error("the window \"{entry}\" is empty; a whole day is 00:00-24:00")]
+    #[error("{}", text!("store-calendar-empty", entry))]
     Empty { entry: String },
-    #[error("\"{rate}\" is not a rate: write \"1 Mbit/s\", \"500 kbit/s\", \"none\" or \"unlimited\"")]
+    #[error("{}", text!("store-calendar-rate", rate))]
     Rate { rate: String },
     /// Two windows share a minute.
-    #[error("the window \"{entry}\" overlaps an earlier one")]
+    #[error("{}", text!("store-calendar-overlap", entry))]
     Overlap {
         /// The second of the two entries in the text.
         entry: String,
     },
     /// The calendar has two `else` entries.
-    #[error("\"else\" may appear only once")]
+    #[error("{}", Phrase("store-calendar-two-else"))]
     TwoElse,
     /// The link's name is not a valid node name.
-    #[error("\"{link}\" is not a node name: lowercase letters, digits and hyphens, 1 to 32, or *")]
+    #[error("{}", text!("store-calendar-link", link))]
     Link { link: String },
     /// A link has two calendars.
-    #[error("the link {link} already has a schedule")]
+    #[error("{}", text!("store-calendar-same-link", link))]
     SameLink { link: String },
     /// The text has too many windows or links.
-    #[error("there are more than {most} {what}")]
+    #[error("{}", text!("store-calendar-too-many", most, what))]
     TooMany { what: &'static str, most: usize },
 }
 

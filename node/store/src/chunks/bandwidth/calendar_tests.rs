@@ -44,29 +44,29 @@ fn parsing_reports_all_errors_at_once() {
     let all = faults("7:00-20:00 1 Mbit/s, 08:00-25:00 1 Mbit/s, 08:00-09:00 1 MB/s, else fast, foo, 10:00-10:00 none");
     assert_eq!(all.len(), 6, "{all:?}");
     for (text, wanted) in [
-        ("", "is not an entry"),
-        ("else", "is not an entry"),
-        ("07:00 1 Mbit/s", "is not an entry"),
-        ("07:60-08:00 none", "not a time of the day"),
-        ("07:00-24:01 none", "not a time of the day"),
-        ("24:00-07:00 none", "is empty"),
-        ("07:00-08:00 0 Mbit/s", "not a rate"),
-        ("07:00-08:00 1Mbit/s", "not a rate"),
-        ("07:00-08:00 -1 Mbit/s", "not a rate"),
-        ("07:00-08:00 +1 Mbit/s", "not a rate"),
-        ("07:00-08:00 1.5 Mbit/s", "not a rate"),
-        ("07:00-08:00 99999999999999 Gbit/s", "not a rate"),
-        ("07:00-08:00 none, 07:59-09:00 none", "overlaps"),
-        ("22:00-06:00 none, 05:00-07:00 none", "overlaps"),
-        ("05:00-07:00 none, 22:00-06:00 none", "overlaps"),
-        ("00:00-24:00 none, 05:00-07:00 none", "overlaps"),
-        ("else none, else none", "once"),
+        ("", "store-calendar-entry"),
+        ("else", "store-calendar-entry"),
+        ("07:00 1 Mbit/s", "store-calendar-entry"),
+        ("07:60-08:00 none", "store-calendar-time"),
+        ("07:00-24:01 none", "store-calendar-time"),
+        ("24:00-07:00 none", "store-calendar-empty"),
+        ("07:00-08:00 0 Mbit/s", "store-calendar-rate"),
+        ("07:00-08:00 1Mbit/s", "store-calendar-rate"),
+        ("07:00-08:00 -1 Mbit/s", "store-calendar-rate"),
+        ("07:00-08:00 +1 Mbit/s", "store-calendar-rate"),
+        ("07:00-08:00 1.5 Mbit/s", "store-calendar-rate"),
+        ("07:00-08:00 99999999999999 Gbit/s", "store-calendar-rate"),
+        ("07:00-08:00 none, 07:59-09:00 none", "store-calendar-overlap"),
+        ("22:00-06:00 none, 05:00-07:00 none", "store-calendar-overlap"),
+        ("05:00-07:00 none, 22:00-06:00 none", "store-calendar-overlap"),
+        ("00:00-24:00 none, 05:00-07:00 none", "store-calendar-overlap"),
+        ("else none, else none", "store-calendar-two-else"),
     ] {
         let told = faults(text);
         assert!(told.iter().any(|fault| fault.contains(wanted)), "{text}: {told:?}");
     }
     let hourly = (0..24).map(|hour| format!("{hour:02}:00-{hour:02}:30 none, {hour:02}:30-{:02}:00 none", hour + 1));
-    assert!(faults(&hourly.collect::<Vec<_>>().join(", ")).iter().any(|fault| fault.contains("more than 24")));
+    assert!(faults(&hourly.collect::<Vec<_>>().join(", ")).iter().any(|fault| fault.contains("most: 24")));
 }
 
 #[test]

@@ -60,21 +60,19 @@ pub enum IdentityError {
         found: u32,
     },
     /// The directory already has an identity.
-    #[error("this directory belongs to node {node} ({name}) already")]
+    #[error("{}", text!("store-identity-exists", node, name))]
     AlreadyExists { node: NodeId, name: String },
 }
 
 impl IdentityError {
     /// Returns advice for the operator.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::Read(_) | Self::Write(_) => "check the directory's owner and permissions, and the disk",
-            Self::Absent => "run `plantaod init` for the first node of a cluster, or `plantaod join` for another one",
-            Self::Damaged => {
-                "do not repair it by hand: set the directory aside and let the node join afresh under a new number"
-            }
-            Self::Format { .. } => "start the version of plantaod that wrote it, or a newer one",
-            Self::AlreadyExists { .. } => "run it with `plantaod run`, or choose another directory",
+            Self::Read(_) | Self::Write(_) => Phrase("store-identity-fix-access"),
+            Self::Absent => Phrase("store-identity-fix-absent"),
+            Self::Damaged => Phrase("store-identity-fix-damaged"),
+            Self::Format { .. } => Phrase("store-identity-fix-format"),
+            Self::AlreadyExists { .. } => Phrase("store-identity-fix-exists"),
         }
     }
 }

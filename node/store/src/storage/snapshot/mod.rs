@@ -16,6 +16,7 @@ use super::state::row_cipher::RowCipher;
 use super::state::{Error as StateError, RowSource, StateMeta};
 use parts::{END_PART, PartVerifier, ROWS_PART, add_part_to_digest, decode_header, decode_rows, end_part};
 use plantao_node_types::view::Row;
+use plantao_text::text;
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
@@ -48,13 +49,13 @@ pub enum Error {
     #[error(transparent)]
     State(StateError),
     /// A part differs from what its sender, or this node, wrote. The part is discarded.
-    #[error("part {part} of the snapshot is damaged")]
+    #[error("{}", text!("store-snapshot-damaged", part))]
     Damaged { part: u32 },
     /// Parts must arrive in order. The sender should continue from `expected`.
     #[error("part {offered} of the snapshot was offered where part {expected} is next")]
     OutOfOrder { expected: u32, offered: u32 },
     /// The end part has not arrived yet.
-    #[error("the snapshot is not complete: part {expected} is next")]
+    #[error("{}", text!("store-snapshot-incomplete", expected))]
     Incomplete {
         /// The number of the next part to send.
         expected: u32,

@@ -17,6 +17,7 @@ use checkpoint::StateOwner;
 use plantao_node_types::schema::RowSchema;
 use plantao_node_types::view::Row;
 use plantao_node_types::{Changes, View};
+use plantao_text::{Phrase, text};
 use row_cipher::RowCipher;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -128,29 +129,29 @@ pub enum Error {
     #[error("a value of {bytes} bytes is longer than the limit of {limit}")]
     TooLong { bytes: usize, limit: usize },
     /// The engine reported a fault.
-    #[error("the state engine cannot {operation}")]
+    #[error("{}", text!("store-state-engine", operation))]
     Engine {
         /// The failed operation, such as `read`, `write` or `sync`.
         operation: &'static str,
         source: Box<dyn std::error::Error + Send + Sync>,
     },
     /// Another process has the engine's directory open. Nothing was touched.
-    #[error("the state directory is in use by another process")]
+    #[error("{}", Phrase("store-state-busy"))]
     Busy,
     /// The rows have the layout of an earlier version, and must be rebuilt from the snapshot and the log.
-    #[error("the state directory has the layout of an earlier version")]
+    #[error("{}", Phrase("store-state-earlier-layout"))]
     EarlierLayout,
     /// The engine panicked; the directory is marked, and the next start sets it aside.
-    #[error("the state engine panicked during {operation}")]
+    #[error("{}", text!("store-state-panicked", operation))]
     Panicked { operation: &'static str },
     /// A row fails to decrypt, or its parts do not match, so the state cannot be trusted.
-    #[error("a state row of kind {prefix:#04x} is damaged")]
+    #[error("{}", text!("store-state-damaged", prefix = format!("{prefix:#04x}")))]
     Damaged {
         /// The first byte of the row's key.
         prefix: u8,
     },
     /// An earlier fault made the store unusable until the next start.
-    #[error("the state store stopped after an earlier fault")]
+    #[error("{}", Phrase("store-state-poisoned"))]
     Poisoned,
     /// The rows are not verified yet, or have failed verification.
     #[error(transparent)]
@@ -162,7 +163,7 @@ pub enum Error {
     #[error("the frozen view ended because too much changed while it was read")]
     FreezeOverflow,
     /// The offered rows do not match the count and digest in their meta. Nothing was changed.
-    #[error("the snapshot's rows do not match its count and digest")]
+    #[error("{}", Phrase("store-state-snapshot-mismatch"))]
     SnapshotMismatch,
 }
 

@@ -7,6 +7,7 @@
 //!                                                                                                      └► Failed: set aside
 //! ```
 
+use plantao_text::Phrase;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -14,7 +15,7 @@ use tokio::sync::watch;
 
 /// The rows differ from those that were written, or the start was abandoned. The node applies nothing to them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("the rows of the state were not verified")]
+#[error("{}", Phrase("store-state-unverified"))]
 pub struct NotVerified;
 
 /// The progress of a state's verification.

@@ -10,6 +10,7 @@
 use super::engine::{FILE_BYTES_MAX, RecordEffect, list_log_files, read_record};
 use super::{EntryId, PayloadCipher, SyncedPosition};
 use crate::storage::fs::{FsError, read_bounded};
+use plantao_text::text;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
@@ -80,11 +81,11 @@ impl fmt::Display for IndexRanges {
             let separator = if n == 0 { "" } else { ", " };
             match range.end() - range.start() {
                 0 => write!(f, "{separator}{}", range.start())?,
-                _ => write!(f, "{separator}{} to {}", range.start(), range.end())?,
+                _ => write!(f, "{separator}{}", text!("store-range", first = range.start(), last = range.end()))?,
             }
         }
         match self.0.len().checked_sub(RANGES_SHOWN_MAX) {
-            Some(more @ 1..) => write!(f, " and {more} ranges more"),
+            Some(more @ 1..) => write!(f, " {}", text!("store-more-ranges", more)),
             _ => Ok(()),
         }
     }
@@ -170,9 +171,9 @@ impl fmt::Display for DamageReport {
         let lost_entries = self.lost_entries();
         match self.known_entry_range() {
             Some(known) if !lost_entries.ranges().is_empty() => {
-                write!(f, ", entries {lost_entries} of {} to {} are unreadable", known.start(), known.end())
+                write!(f, ", {}", text!("store-lost-entries", lost_entries, first = known.start(), last = known.end()))
             }
-            _ if self.unread_bytes > 0 => write!(f, ", {} bytes of it are no record", self.unread_bytes),
+            _ if self.unread_bytes > 0 => write!(f, ", {}", text!("store-unread-bytes", bytes = self.unread_bytes)),
             _ => Ok(()),
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::storage::wal::payload_cipher::PayloadDecryptError;
 use crate::storage::wal::watermark::{LogIdentity, WatermarkError};
-use plantao_text::text;
+use plantao_text::{Phrase, Text, text};
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,12 +15,12 @@ use crate::storage::fs::FsError;
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum WalError {
     /// A write or sync failed, and the log accepts no more writes.
-    #[error("a write or sync of the raft log failed, so the log has stopped")]
+    #[error("{}", Phrase("store-wal-failed"))]
     Failed { source: Arc<io::Error> },
     /// The watermark could not be written, and the log must not continue without it.
-    #[error("the watermark of the raft log could not be written, so the log has stopped")]
+    #[error("{}", Phrase("store-wal-watermark"))]
     Watermark { source: Arc<WatermarkError> },
-    #[error("the raft log is closed")]
+    #[error("{}", Phrase("store-wal-closed"))]
     Closed,
     /// An appended entry does not follow the last one. Nothing was appended.
     #[error("entry {found} was appended where entry {expected} must follow")]
@@ -32,10 +32,10 @@ pub enum WalError {
     #[error("the payload of entry {index} has {bytes} bytes, of at most {PAYLOAD_BYTES_MAX}")]
     TooLarge { index: u64, bytes: usize },
     /// An entry fails to decrypt: it is damaged, or the storage key is wrong.
-    #[error("entry {index} of the raft log does not open")]
+    #[error("{}", text!("store-wal-decrypt", index))]
     Decrypt { index: u64, source: PayloadDecryptError },
     /// An entry that the log should hold is missing or unreadable.
-    #[error("entry {index} of the raft log cannot be read")]
+    #[error("{}", text!("store-wal-unreadable", index))]
     Unreadable {
         /// The index of the first unreadable entry.
         index: u64,
@@ -48,28 +48,28 @@ pub enum WalError {
 #[derive(Debug, thiserror::Error)]
 pub enum OpenWalError {
     /// A log, or its watermark, is there already.
-    #[error("the raft log in {directory} already exists and has been used")]
+    #[error("{}", text!("store-open-wal-exists", directory))]
     Exists { directory: PathBuf },
     /// The watermark is there, the log is not: the disk was wiped or replaced.
-    #[error(
-        "the raft log in {directory} is gone, while the watermark says that node {node} had one: it may have promised \
-         entries and votes that it no longer knows, so it must never vote again under this id; remove node {node} from \
-         the cluster and join with an empty data directory under a fresh id"
-    )]
+    #[error("{}", text!("store-open-wal-missing", directory, node))]
     LogMissing { directory: PathBuf, node: u64 },
     /// Neither the log nor the watermark exists. For a node that has an identity, this means a wiped disk.
-    #[error(
-        "there is neither a raft log in {directory} nor a watermark: if this node was ever part of a cluster, its disk \
-         was wiped, and it must join with an empty data directory under a fresh id"
-    )]
+    #[error("{}", text!("store-open-wal-never-created", directory))]
     NeverCreated { directory: PathBuf },
     /// The log exists, but its watermark is missing or damaged.
     #[error("{}", text!("store-open-wal-no-watermark", directory))]
     NoWatermark { directory: PathBuf, source: WatermarkError },
     /// The files belong to another node or cluster.
     #[error(
-        "the raft log in {directory} belongs to node {} of cluster {}, not to node {} of cluster {}: the data \
-         directory is another node's", found.node, found.cluster, expected.node, expected.cluster
+        "{}",
+        text!(
+            "store-open-wal-wrong-identity",
+            directory,
+            node = found.node,
+            cluster = found.cluster,
+            own_node = expected.node,
+            own_cluster = expected.cluster
+        )
     )]
     WrongIdentity {
         directory: PathBuf,
@@ -79,28 +79,19 @@ pub enum OpenWalError {
         found: LogIdentity,
     },
     /// The log has lost data that the node acknowledged.
-    #[error(
-        "the raft log in {directory} is behind its watermark: {what} was {}, and is {}; what node {node} had promised \
-         to the cluster is lost, so it must never vote again under this id; remove node {node} from the cluster and \
-         join with an empty data directory under a fresh id",
-        mark.as_deref().unwrap_or("none"),
-        log.as_deref().unwrap_or("none")
-    )]
+    #[error("{}", text!("store-open-wal-behind", directory, what, mark, log, node))]
     BehindWatermark {
         directory: PathBuf,
         node: u64,
         /// The value in which the log is behind.
         what: WatermarkField,
         /// The value in the watermark.
-        mark: Option<String>,
+        mark: Box<Text>,
         /// The value in the log.
-        log: Option<String>,
+        log: Box<Text>,
     },
     /// The log is corrupt, and not merely torn at its end.
-    #[error(
-        "the raft log in {directory} is damaged, and not only at its end as by a crash{survey}: the node must not vote \
-         with it; remove it from the cluster and join with an empty data directory under a fresh id"
-    )]
+    #[error("{}", text!("store-open-wal-damaged", directory, survey))]
     Damaged {
         directory: PathBuf,
         /// Lists the entries that are still intact.
@@ -108,13 +99,10 @@ pub enum OpenWalError {
         source: io::Error,
     },
     /// Entries are missing at the start or in the middle of the log.
-    #[error(
-        "the raft log in {directory} lacks entries before its last one: a file of it is gone; the node must not vote \
-         with it; remove it from the cluster and join with an empty data directory under a fresh id"
-    )]
+    #[error("{}", text!("store-open-wal-missing-entries", directory))]
     MissingEntries { directory: PathBuf },
     /// The log is intact, but was encrypted with another storage key.
-    #[error("entry {index} of the raft log in {directory} does not open: is this the storage key of this node?")]
+    #[error("{}", text!("store-open-wal-decrypt", index, directory))]
     Decrypt {
         directory: PathBuf,
         /// The entry that failed to decrypt.
@@ -122,13 +110,13 @@ pub enum OpenWalError {
         source: PayloadDecryptError,
     },
     /// Another process has the log open.
-    #[error("the raft log in {directory} is in use by another process")]
+    #[error("{}", text!("store-open-wal-in-use", directory))]
     InUse { directory: PathBuf },
     /// A file cannot be used.
-    #[error("cannot use the files of the raft log")]
+    #[error("{}", Phrase("store-open-wal-file"))]
     File(#[from] FsError),
     /// The watermark cannot be used.
-    #[error("cannot use the watermark of the raft log")]
+    #[error("{}", Phrase("store-open-wal-watermark"))]
     Watermark(#[source] WatermarkError),
     /// The directory cannot be read, or a thread cannot be started.
     #[error("{}", text!("store-open-wal-io", directory))]
@@ -139,11 +127,11 @@ pub enum OpenWalError {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, derive_more::Display)]
 pub enum WatermarkField {
     /// The last synced entry.
-    #[display("the last entry")]
+    #[display("{}", Phrase("store-watermark-last-entry"))]
     LastEntry,
     /// The last purged entry.
-    #[display("the last purged entry")]
+    #[display("{}", Phrase("store-watermark-purged-entry"))]
     PurgedEntry,
-    #[display("the vote")]
+    #[display("{}", Phrase("store-watermark-vote"))]
     Vote,
 }

@@ -28,6 +28,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use plantao_node_base::memory;
+use plantao_text::{Phrase, Text, text};
 use tokio::sync::{Semaphore, mpsc, watch};
 
 pub use self::record::{encode_run, reencode_log_values};
@@ -81,8 +82,8 @@ pub struct StoredVote {
 
 impl fmt::Display for StoredVote {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let committed = if self.committed { ", granted" } else { "" };
-        write!(f, "term {}, node {}{committed}", self.term, self.node)
+        let vote = text!("store-vote", term = self.term, node = self.node);
+        write!(f, "{}", if self.committed { text!("store-vote-granted", vote) } else { vote })
     }
 }
 
@@ -491,8 +492,8 @@ fn damaged_log_error(directory: &Path, source: io::Error) -> OpenWalError {
 
 /// Fails if the log is behind its watermark.
 fn check_watermark(engine: &LogEngine, watermark: &Watermark, directory: &Path) -> OpenResult<()> {
-    fn to_text(value: Option<impl fmt::Display>) -> Option<String> {
-        value.map(|value| value.to_string())
+    fn to_text(value: Option<impl fmt::Display>) -> Box<Text> {
+        Box::new(value.map_or_else(|| Phrase("store-watermark-none").into(), |value| Text::from_display(&value)))
     }
     let node = watermark.identity().node.get();
     let behind = |what, mark, log| OpenWalError::BehindWatermark { directory: directory.into(), node, what, mark, log };

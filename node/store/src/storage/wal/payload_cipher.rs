@@ -1,5 +1,7 @@
 //! The interface through which the Raft log encrypts its payloads. `crypto` supplies the cipher and the key.
 
+use plantao_text::Phrase;
+
 /// Encrypts log payloads at rest with the node's storage key, and binds them to their log index.
 pub trait PayloadCipher: Send + Sync {
     /// Encrypts `plaintext` for the log index `index`. The result is at most 256 bytes longer than the plaintext.
@@ -13,6 +15,6 @@ pub trait PayloadCipher: Send + Sync {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum PayloadDecryptError {
     /// The ciphertext is damaged, belongs to another index, or was encrypted with another key.
-    #[error("the encrypted bytes are damaged, misplaced, or belong to another key")]
+    #[error("{}", Phrase("store-payload-rejected"))]
     Rejected,
 }

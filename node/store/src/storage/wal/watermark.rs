@@ -14,7 +14,7 @@ use super::{EntryId, StoredVote};
 use crate::storage::fields::FieldReader;
 use crate::storage::fs::{FsError, read_bounded, write_durably};
 use plantao_node_types::{ClusterId, NodeId};
-use plantao_text::text;
+use plantao_text::{Phrase, text};
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -47,16 +47,16 @@ pub struct SyncedPosition {
 /// Why the watermark could not be created, read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum WatermarkError {
-    #[error("there is no watermark at {path}")]
+    #[error("{}", text!("store-watermark-missing", path))]
     Missing { path: PathBuf },
     /// Both slots fail their check.
-    #[error("both slots of the watermark {path} are damaged")]
+    #[error("{}", text!("store-watermark-damaged", path))]
     Damaged { path: PathBuf },
     /// The file exists already, so this directory has had a log before.
-    #[error("there is a watermark already at {path}")]
+    #[error("{}", text!("store-watermark-exists", path))]
     Exists { path: PathBuf },
     /// The file cannot be read or replaced.
-    #[error("cannot use the watermark")]
+    #[error("{}", Phrase("store-watermark-file"))]
     File(#[source] FsError),
     /// A slot cannot be written or synced.
     #[error("{}", text!("store-watermark-write", path))]

@@ -204,7 +204,7 @@ async fn node_with_a_wiped_log_directory_cannot_reopen_its_log() {
     }
     let error = open(directory.path()).unwrap_err();
     assert!(matches!(error, OpenWalError::LogMissing { .. }));
-    assert!(error.to_string().contains("must never vote again under this id"), "{error}");
+    assert!(error.to_string().starts_with("store-open-wal-missing"), "{error}");
     fs::remove_dir_all(data_dir.log_dir()).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::LogMissing { .. })));
     fs::remove_file(data_dir.watermark_file()).unwrap();
@@ -233,8 +233,8 @@ async fn a_rolled_back_log_is_refused() {
     wal.save_vote(test_vote(4)).await.unwrap();
     let error = restore().unwrap_err();
     assert!(matches!(error, OpenWalError::BehindWatermark { what: WatermarkField::Vote, .. }), "{error:?}");
-    assert!(error.to_string().contains("the vote was term 4, node 1, and is term 3, node 1"), "{error}");
-    assert!(error.to_string().contains("under a fresh id"), "{error}");
+    let parts = ["store-open-wal-behind", "mark: store-vote (term: 4, node: 1)", "log: store-vote (term: 3, node: 1)"];
+    assert!(parts.iter().all(|part| error.to_string().contains(part)), "{error}");
 
     let (directory, old_path) = (directory.path(), old.path());
     fs::remove_dir_all(old_path).unwrap();
