@@ -64,7 +64,7 @@ pub(super) async fn run(arguments: &UnlockArguments) -> anyhow::Result<()> {
         return Ok(());
     }
     let config = arguments.config.load()?;
-    plantao_node_ops::telemetry::start_logs(&config.log.level, config.log.format)?;
+    plantao_node_ops::telemetry::start_logging(&config.log.level, config.log.format)?;
     let only = DirectoryLock::acquire(&key_store.folder.path.join("service"));
     let _only = only.ok().context(Phrase("server-service-runs-already"))?;
     let socket = key_store.folder.socket();

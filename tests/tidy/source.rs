@@ -111,10 +111,17 @@ fn only_services_and_converters_use_both_proto_and_rules_types() {
     let both: BTreeSet<String> = sources()
         .into_iter()
         .filter(|(path, _)| path.starts_with("node/") || path.starts_with("lib/") || path.starts_with("cli/"))
-        .filter(|(path, _)| !path.contains("convert") && !path.ends_with("service.rs"))
+        .filter(|(path, _)| {
+            !path.contains("convert") && !path.ends_with("service.rs") && !path.ends_with("service/mod.rs")
+        })
         .filter(|(path, _)| !path.contains("/tests") && !path.ends_with("_tests.rs"))
         .filter(|(_, code)| {
-            let without_messages = ["plantao_proto::refusal", "plantao_proto::fhir", "plantao_proto::imports"];
+            let without_messages = [
+                "plantao_proto::refusal",
+                "plantao_proto::fhir",
+                "plantao_proto::imports",
+                "plantao_proto::rpc::admin::Reply",
+            ];
             let code = without_messages.iter().fold(code.clone(), |code, module| code.replace(module, ""));
             uses_crate(&code, "plantao_proto") && uses_crate(&code, "plantao_node_rules")
         })

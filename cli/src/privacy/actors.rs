@@ -1,5 +1,6 @@
 //! Finds people and programs by name, and shows them in lists.
 
+use crate::clinic::person::view::format_roles;
 use crate::failure::{Failure, Result};
 use crate::output::{Cell, Table, Tone};
 use crate::session::calls::ClusterCalls;
@@ -43,10 +44,6 @@ pub(super) fn to_json(actor: &KnownActor) -> Object {
         unreviewed: bool = actor.unreviewed,
         invited: bool = actor.invited,
     }
-}
-
-pub(crate) fn format_roles(lang: Lang, roles: &[String]) -> String {
-    roles.iter().map(|role| say!(lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
 }
 
 /// Returns the footnotes that say which actors a list omits.

@@ -3,6 +3,7 @@
 
 use super::view::{PrivacyWriteResult, SignedFiles};
 use super::{actors, residency};
+use crate::clinic::person::view::format_roles;
 use crate::exit::Exit;
 use crate::failure::Result;
 use crate::output::{Cell, Report, Table, Tone, ValueLabels};
@@ -157,10 +158,10 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
             row("  ", Phrase("privacy-legal-basis"), stated(&class_statement.legal_basis)),
             row("  ", Phrase("privacy-owner"), stated(&class_statement.owner)),
             row("  ", Phrase("privacy-retention"), retention.as_str().into()),
-            row("  ", Phrase("privacy-roles"), actors::format_roles(lang, &facts.roles).into()),
+            row("  ", Phrase("privacy-roles"), format_roles(lang, &facts.roles).into()),
         ]);
         if !facts.term_roles.is_empty() {
-            rows.push(row("  ", Phrase("privacy-term-roles"), actors::format_roles(lang, &facts.term_roles).into()));
+            rows.push(row("  ", Phrase("privacy-term-roles"), format_roles(lang, &facts.term_roles).into()));
         }
         if !facts.programs.is_empty() {
             rows.push(row("  ", Phrase("privacy-programs"), facts.programs.join(", ").into()));
@@ -178,7 +179,7 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
         });
     }
     for actor in &inventory.actors {
-        let name = format!("{} ({})", actor.name, actors::format_roles(lang, &actor.roles));
+        let name = format!("{} ({})", actor.name, format_roles(lang, &actor.roles));
         rows.push(row("", actors::actor_kind_word(actor), name.into()));
     }
     rows.extend(inventory.places.iter().map(|place| residency::inventory_row(lang, place)));

@@ -1,6 +1,5 @@
 //! Counts the outcome of each entry, turns its error into an issue, and reports progress.
 
-use super::client::format_id;
 use super::report::*;
 use super::{ImportProgress, OnProgress};
 use plantao_client::error::Error;
@@ -447,4 +446,8 @@ fn file_report(outline: &PartOutline) -> FileReport {
 pub(crate) struct ChartRef {
     pub(crate) patient: Id,
     pub(crate) unit: Id,
+}
+
+pub(super) fn format_id(id: &[u8]) -> String {
+    Id::from_wire(id).map(|id| id.to_string()).unwrap_or_default()
 }

@@ -1169,7 +1169,7 @@ code-MARKER_UNUSABLE = não é possível ler ou gravar um arquivo de controle do
     .fix = confira o dono, as permissões e o disco, e repita
     .why = o disco está cheio, com defeito ou só permite leitura, ou as permissões estão erradas.
     .note = { code-MARKER_UNUSABLE }
-    .file = não foi possível ler ou gravar a marker file in the data directory
+    .file = não foi possível ler ou gravar um arquivo de controle no diretório de dados
 
 code-LEVEL_TOO_NEW = o programa deste servidor é antigo demais para os dados do cluster
     .fix = instale nele a versão que a mensagem indica, ou uma mais nova; se upgrade.level_max estiver definido, remova
@@ -1697,7 +1697,7 @@ code-FILE_EMPTY = o arquivo está vazio; a exportação pode ter falhado
 code-UNKNOWN_FORMAT = o formato do arquivo não foi reconhecido
     .fix = exporte os dados em CSV, XLSX ou FHIR, ou tire o arquivo da pasta
     .why = o conteúdo não corresponde a nenhum formato de planilha, calendário, FHIR, imagem ou documento que a importação lê.
-    .detail = the format of the file não existe no Plantão
+    .detail = o formato do arquivo é desconhecido
 
 code-DATABASE_DUMP = o arquivo é um banco de dados ou o backup de um
     .fix = exporte as tabelas em CSV

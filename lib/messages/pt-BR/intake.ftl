@@ -1,5 +1,5 @@
-intake-corrections-bad-date-order = the order of dates não existe no Plantão; write day or month
-intake-corrections-unknown-status = the status não existe no Plantão; write booked, confirmed, arrived, fulfilled, cancelled or noshow
-intake-corrections-unknown-meaning = the meaning não existe no Plantão; write one such as name, cpf or birth_date, or keep
-intake-corrections-unknown-kind = tipo não existe no Plantão; write patients, practitioners, agenda, records, files or ignore
-intake-corrections-unknown-key = the key não existe no Plantão; write kind, dates, duration, columns, statuses, notes or struck; the last two take “import” or “ignore”
+intake-corrections-bad-date-order = a ordem das datas é desconhecida; escreva day ou month
+intake-corrections-unknown-status = a situação é desconhecida; escreva booked, confirmed, arrived, fulfilled, cancelled ou noshow
+intake-corrections-unknown-meaning = o significado é desconhecido; escreva um como name, cpf ou birth_date, ou então keep
+intake-corrections-unknown-kind = o tipo é desconhecido; escreva patients, practitioners, agenda, records, files ou ignore
+intake-corrections-unknown-key = a chave é desconhecida; escreva kind, dates, duration, columns, statuses, notes ou struck; as duas últimas aceitam “import” ou “ignore”

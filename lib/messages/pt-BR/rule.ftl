@@ -1,4 +1,4 @@
-rule-chain-sequence = falta entry { $expected } of the audit trail: { $found } stands in its place
+rule-chain-sequence = falta a entrada { $expected } da trilha de auditoria: no lugar dela está a { $found }
 rule-decode-version = esta versão não conhece o formato { $value }
 rule-decode-truncated = os bytes terminam antes do esperado
 rule-decode-too-long = { $bytes } bytes passam do limite

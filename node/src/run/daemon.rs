@@ -50,7 +50,7 @@ pub async fn run(arguments: &RunArguments) -> anyhow::Result<()> {
     if arguments.check {
         return check_can_start(&config, &Platform::default().clock);
     }
-    telemetry::start_logs(&config.log.level, config.log.format)?;
+    telemetry::start_logging(&config.log.level, config.log.format)?;
     log_start_warnings(&config);
     watchdog::start();
     let result = tokio::select! {

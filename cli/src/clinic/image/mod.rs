@@ -324,7 +324,7 @@ fn report_uploads(mut puts: Vec<UploadResult>, skipped: &[PathBuf], took: Durati
     for put in &puts {
         if let Err(error) = &put.result {
             let code = error.code().map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
-            let line = format_args!("▲ {}: {error}{code} → {}", put.file.display(), error.help());
+            let line = format_args!("▲ {}: {error}{code} → {}", put.file.display(), error.advice());
             session.note(Text::from_display(&line));
         }
     }

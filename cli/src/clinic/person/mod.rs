@@ -1,6 +1,6 @@
 //! `plantao person`: creates the first manager, and lets an operator administer other people. Managers use the web app.
 
-mod view;
+pub(crate) mod view;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};

@@ -3,7 +3,6 @@
 use crate::clinic::directory::former_names;
 use crate::output::json::text_or_null;
 use crate::output::{Report, Table};
-use crate::privacy::actors::format_roles;
 use crate::session::calls::ClusterCalls;
 use crate::session::web_app_addresses::{self, WebAppAddress};
 use crate::session::{Session, ids};
@@ -122,4 +121,8 @@ impl PersonFormatter {
 
 fn account_state_text(person: &Person) -> String {
     person.state().as_str_name().trim_start_matches("PERSON_STATE_").to_lowercase()
+}
+
+pub(crate) fn format_roles(lang: Lang, roles: &[String]) -> String {
+    roles.iter().map(|role| say!(lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
 }

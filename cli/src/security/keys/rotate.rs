@@ -158,9 +158,9 @@ impl RotationRun<'_> {
         if let Some(abandoned) = abandoned {
             cancel_rotation(abandoned, self.cluster, session).await?;
         }
-        let paper = self.recovery_keys.former.clone().unwrap_or_default();
+        let former_key = self.recovery_keys.former.clone().unwrap_or_default();
         let RotateArgs { ca_drive_lost: stick_lost, not_exposed, .. } = *args;
-        let request = ProposeRotationRequest { paper, stick_lost, not_exposed, units: Vec::new() };
+        let request = ProposeRotationRequest { paper: former_key, stick_lost, not_exposed, units: Vec::new() };
         let proposed = units.propose_rotation(request).await?;
         match file {
             Some(file) => file.write(&proposed.paper)?,

@@ -343,10 +343,6 @@ pub(super) fn item_query(kind: v1::ItemKind, id: Bytes) -> v1::ItemQuery {
     v1::ItemQuery { kind: kind.into(), id, ..Default::default() }
 }
 
-pub(super) fn format_id(id: &[u8]) -> String {
-    Id::from_wire(id).map(|id| id.to_string()).unwrap_or_default()
-}
-
 pub(super) fn parse_id(wire: &[u8]) -> Result<Id, Error> {
     Id::from_wire(wire).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))
 }
@@ -364,4 +360,8 @@ pub(super) async fn run_concurrently<T>(jobs: Vec<BoxFuture<'_, T>>, width: usiz
     results.extend(running.collect::<Vec<_>>().await);
     results.sort_by_key(|(position, _)| *position);
     results.into_iter().map(|(_, result)| result).collect()
+}
+
+pub(super) fn patient_query(id: Id) -> v1::ItemQuery {
+    item_query(v1::ItemKind::Patient, id.to_wire())
 }

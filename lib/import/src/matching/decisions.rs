@@ -6,9 +6,10 @@
 
 use super::chart_lookup::{ChartLookup, LookupPurpose, UNKNOWN_PATIENT};
 use super::incoming_patient::IncomingPatient;
-use super::unlisted::{CACHED_LOOKUPS_MAX, patient_query};
+use super::unlisted::CACHED_LOOKUPS_MAX;
 use super::{identity, names, single_item};
 use crate::client::parse_id;
+use crate::client::patient_query;
 use crate::labels::content_label;
 use crate::ledger::{ChartRef, ItemError, ItemResult, UncertainPatient};
 use crate::{HeldPatient, ISSUES_MAX, ImportOptions, ImportRun, Issue, PatientDecision, PersonDetails};

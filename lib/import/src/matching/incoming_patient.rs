@@ -17,8 +17,7 @@
 use super::identity::{
     self, IdentityMatch, PersonIdentity, compare_sharing_cpf, compare_sharing_id, compare_sharing_uuid,
 };
-use super::unlisted::patient_query;
-use crate::client::{ImportClient, check_not_truncated, parse_id};
+use crate::client::{ImportClient, check_not_truncated, parse_id, patient_query};
 use crate::labels::{content_label, is_uuid, sha256};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome, ItemResult};
 use crate::lost_titles::{columns_to_check, lost_titles, refuse_if_columns_lost};

@@ -7,7 +7,7 @@ use super::names::NameLikeness;
 use super::{identity, names};
 use crate::ImportRun;
 use crate::batches::PhaseResult;
-use crate::client::{item_query, parse_id};
+use crate::client::{parse_id, patient_query};
 use crate::labels::{agenda_label, is_uuid, sha256};
 use crate::ledger::{ChartRef, ItemChange, ItemError, ItemResult, Tally, UncertainPatient};
 use crate::report::push_limited;
@@ -324,10 +324,6 @@ impl ImportRun<'_> {
 /// Converts a name for a node's search, which matches word prefixes.
 fn search_text(name: &str) -> String {
     names::normalize_name(name).replace('.', "").replace(" junior", "")
-}
-
-pub(crate) fn patient_query(id: Id) -> v1::ItemQuery {
-    item_query(v1::ItemKind::Patient, id.to_wire())
 }
 
 /// Whether the patient's source numbers its charts apart from its patients, so that a bare number may be either.

@@ -2,8 +2,9 @@
 
 use super::directory::REMEMBERED_MAX;
 use crate::batches::{BatchReader, PhaseResult};
-use crate::client::{format_id, run_concurrently};
+use crate::client::run_concurrently;
 use crate::labels::short_digest;
+use crate::ledger::format_id;
 use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally};
 use crate::matching::incoming_patient::{IncomingPatient, RowEnding, SourceIdState};
 use crate::matching::lookalikes::UNMATCHED_MAX;

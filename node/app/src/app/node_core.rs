@@ -238,7 +238,8 @@ impl NodeCore {
         announce_start(&data_dir, &state, &log, local_identity, levels.newest_level(), &rollback_detector, &channels)
             .await?;
         let detector = rollback_detector.clone();
-        let network = PeerNetwork::new(local_identity, channels.clone(), clocks.clone(), pacer.clone(), detector);
+        let raft_transport =
+            PeerNetwork::new(local_identity, channels.clone(), clocks.clone(), pacer.clone(), detector);
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(ConsensusParts {
             state_machine: &ClinicRules,
@@ -252,7 +253,7 @@ impl NodeCore {
             skew_max: config.raft.clock_skew_max,
             disk_space: DiskSpaceTable::default(),
             log: LogStore::new(log.clone()).with_pacer(pacer.clone()).with_commit_index_visible(verification.is_none()),
-            network,
+            network: raft_transport,
             pacer,
             rollback_detector,
             store: Arc::clone(&state),

@@ -2,7 +2,8 @@
 
 use super::Agenda;
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::pipeline::read::{Booking, page_across_registrations};
+use crate::pipeline::lists::Booking;
+use crate::pipeline::read::page_across_registrations;
 use crate::pipeline::{Error, Result, is_allowed};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;

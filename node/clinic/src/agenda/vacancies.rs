@@ -2,8 +2,8 @@
 //! unit, but show only the caller's unit.
 
 use super::Agenda;
-use crate::pipeline::lists::agenda_cursor;
-use crate::pipeline::read::{Booking, collect_pages, sees_agenda_texts};
+use crate::pipeline::lists::{Booking, agenda_cursor, collect_pages};
+use crate::pipeline::read::sees_agenda_texts;
 use crate::pipeline::{Error, Result, add_ms};
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::{LENGTH_MS_MAX, Overlap, Slot, SlotConflict};

@@ -1,10 +1,12 @@
 //! Reads lists of rows that span several pages: an agenda, and the objects of one registration.
 
-use super::read::{Booking, collect_pages};
 use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, ImageCursor, PAGE_ROWS_MAX, RecordCursor};
-use plantao_node_rules::{ClusterTime, ConsentId, ImageId, Interval, PatientId, RecordId, View, rows};
+use plantao_node_rules::{AppointmentId, ClusterTime, ConsentId, ImageId, Interval, PatientId, RecordId, View, rows};
+
+/// A booking with its id.
+pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
 
 pub(crate) const ALL_TIMES: Interval = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
 
@@ -45,4 +47,20 @@ pub(crate) fn images_of(view: &dyn View, patient: PatientId) -> ViewResult<Vec<(
 
 pub(crate) fn documents_of(view: &dyn View, patient: PatientId) -> ViewResult<Vec<(ImageId, rows::ImageRow)>> {
     collect_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), file_cursor)
+}
+
+/// Collects all pages of one patient's rows of one kind.
+pub(crate) fn collect_pages<T, C>(
+    page: impl Fn(Option<C>) -> ViewResult<Vec<T>>,
+    cursor: impl Fn(&T) -> C,
+) -> ViewResult<Vec<T>> {
+    let mut all = Vec::new();
+    loop {
+        let found = page(all.last().map(&cursor))?;
+        let is_last = found.len() < PAGE_ROWS_MAX;
+        all.extend(found);
+        if is_last {
+            return Ok(all);
+        }
+    }
 }

@@ -13,7 +13,7 @@ use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::model::row::ViewResult;
-use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX};
+use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{UnitId, rows, *};
 use plantao_node_store::crypto::{DataKey, FrameKind};
 use plantao_text::Phrase;
@@ -81,9 +81,6 @@ pub struct DecryptedRecord {
     /// The document as the client sent it.
     pub document: Vec<u8>,
 }
-
-/// A booking with its id.
-pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
 
 const fn lag_error(_: plantao_node_raft::consensus::ApplyTimeout) -> Error {
     Error::Unavailable { why: Phrase("request-node-lags-behind-leader") }
@@ -391,20 +388,4 @@ pub(crate) fn page_across_registrations<T, P: Ord>(
     }
     items.truncate(limit);
     Ok(items)
-}
-
-/// Collects all pages of one patient's rows of one kind.
-pub(crate) fn collect_pages<T, C>(
-    page: impl Fn(Option<C>) -> ViewResult<Vec<T>>,
-    cursor: impl Fn(&T) -> C,
-) -> ViewResult<Vec<T>> {
-    let mut all = Vec::new();
-    loop {
-        let found = page(all.last().map(&cursor))?;
-        let is_last = found.len() < PAGE_ROWS_MAX;
-        all.extend(found);
-        if is_last {
-            return Ok(all);
-        }
-    }
 }

@@ -2,8 +2,8 @@
 
 use super::selection::{BookingQuery, ResourceType, SearchToken, SelectionCursor};
 use crate::drafts::search_tokens::SearchTokens;
-use crate::pipeline::lists::{bookings_of, consents_of, documents_of, images_of, records_of};
-use crate::pipeline::read::{Booking, page_across_registrations, readable_registrations};
+use crate::pipeline::lists::{Booking, bookings_of, consents_of, documents_of, images_of, records_of};
+use crate::pipeline::read::{page_across_registrations, readable_registrations};
 use crate::pipeline::{Error, Requests, Result};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::base::view::Order::Ascending;

@@ -2,7 +2,8 @@
 
 use super::Records;
 use crate::pipeline::Result;
-use crate::pipeline::read::{collect_pages, readable_registrations};
+use crate::pipeline::lists::collect_pages;
+use crate::pipeline::read::readable_registrations;
 use plantao_node_rules::rows::{HeldItemKey, HeldItemRow, HeldReason, HeldRecord, PAGE_ROWS_MAX};
 use plantao_node_rules::{ClusterTime, PatientId, UnitId, rows};
 use plantao_node_store::crypto::FrameKind;

@@ -7,6 +7,6 @@ mod requests;
 pub mod scrape;
 mod settings;
 
-pub use logs::{LogError, start_logging as start_logs};
+pub use logs::{LogError, start_logging};
 pub use requests::{RequestCounts, RequestMeter};
 pub use settings::{LogFormat, LogSettings};

@@ -7,10 +7,11 @@
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem, refuse_if};
 use crate::common::time;
-use crate::pages::shared::booking_history::{BookingHistory, join_parts};
+use crate::pages::shared::booking_history::BookingHistory;
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::patient_list::{PatientList, READS_AT_ONCE};
 use crate::pages::shared::patients::PatientView;
+use crate::pages::shared::words::join_parts;
 use crate::pages::shared::{booking_history, words};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;

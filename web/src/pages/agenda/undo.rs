@@ -3,7 +3,8 @@
 use super::{blocks, occupancy};
 use crate::common::problem::{Problem, deny_unless};
 use crate::pages::shared::agenda_view::AgendaView;
-use crate::pages::shared::booking_history::{BookingHistory, join_parts, set_booking_state};
+use crate::pages::shared::booking_history::{BookingHistory, set_booking_state};
+use crate::pages::shared::words::join_parts;
 use crate::pages::shared::{agenda_view, booking_history, words};
 use crate::session::receipts::{Receipt, Undo, UndoStep};
 use crate::session::staff_request::StaffRequest;

@@ -1,11 +1,22 @@
 //! The data protection officer's duties as *Resumo* words them, each with the screen on which it is done.
 
-use super::overview::OverviewItem;
 use super::reports::{access_review, countries, statement};
 use super::{HOME, alerts, copies, incidents, words};
 use crate::session::menu::privacy_tasks::duty_awaits_person;
 use crate::session::staff_request::StaffRequest;
 use plantao_proto::public::v1::{self, DutyKind};
+
+/// One line of *Resumo*.
+pub(super) struct OverviewItem {
+    pub(super) href: String,
+    pub(super) title: String,
+    pub(super) detail: String,
+    /// The label and CSS class of the item's state.
+    pub(super) state: (String, &'static str),
+    pub(super) is_task: bool,
+    /// The caption of a task's button.
+    pub(super) action: &'static str,
+}
 
 pub(super) fn duty_item(req: &StaffRequest, duty: &v1::Duty) -> OverviewItem {
     let (number, count) = (duty.number, duty.count as usize);

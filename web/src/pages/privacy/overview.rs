@@ -1,5 +1,6 @@
 //! *Resumo*: the duties that are due, then the work in progress, the next deadlines, and the retention period of charts.
 
+use super::duties::OverviewItem;
 use super::retention::{erasure_list, holds, patient};
 use super::{HOME, acts_as_officer, check_role, duties, keys, privacy_problem, render_page, run_privacy_change, words};
 use crate::common::problem::{PageResult, Problem, refuse_if};
@@ -31,17 +32,6 @@ struct OverviewPage<'a> {
     late_for_others: usize,
     lacks_mail: bool,
     chart_years: u32,
-}
-
-pub(super) struct OverviewItem {
-    pub(super) href: String,
-    pub(super) title: String,
-    pub(super) detail: String,
-    /// The label and CSS class of the item's state.
-    pub(super) state: (String, &'static str),
-    pub(super) is_task: bool,
-    /// The caption of a task's button.
-    pub(super) action: &'static str,
 }
 
 pub(super) async fn show(mut req: StaffRequest) -> PageResult {

@@ -1,7 +1,7 @@
 //! The versions of one booking, and their descriptions.
 
 use super::directory::Directory;
-use super::words;
+use super::words::{self, join_parts};
 use crate::session::receipts::Receipt;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
@@ -154,9 +154,4 @@ pub(crate) fn format_slot(req: &StaffRequest, directory: &Directory, slot: &v1::
 /// "terça, 22 de dezembro, 11:00–11:30"
 pub(crate) fn format_slot_time(req: &StaffRequest, slot: &v1::Slot) -> String {
     format!("{}, {}", req.zone.long_date(req.zone.day(slot.start_ms)), req.zone.time_range(slot.start_ms, slot.end_ms))
-}
-
-/// Joins the non-empty parts.
-pub(crate) fn join_parts(parts: &[&str]) -> String {
-    parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
 }

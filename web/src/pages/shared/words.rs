@@ -1,6 +1,5 @@
 //! Formats values for display in Portuguese.
 
-use crate::pages::shared::booking_history::join_parts;
 use plantao_fhir::readable::describe_death;
 pub(crate) use plantao_fhir::readable::{format_cpf, format_phone};
 use plantao_messages::{Lang, say};
@@ -83,4 +82,9 @@ pub(crate) fn identifying_details(who: &Demographics) -> String {
 /// Marks a deceased patient's name in a list of people to telephone. The mark comes first, because a narrow card cuts the end.
 pub(crate) fn with_deceased_mark(name: &str, has_died: bool) -> String {
     if has_died { format!("(Óbito) {name}") } else { name.to_owned() }
+}
+
+/// Joins the non-empty parts.
+pub(crate) fn join_parts(parts: &[&str]) -> String {
+    parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
 }

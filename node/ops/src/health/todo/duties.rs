@@ -25,7 +25,6 @@ use plantao_node_rules::ops::upgrade::{LEVEL_6, level_reached_at};
 use plantao_node_rules::security::privacy::CancellationCause::{AccessChanged, Restore};
 use plantao_node_rules::security::privacy::{ErasureProgress as ErasureStage, FORMER_SERVER_SUFFIX, KeyHolder};
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
-use plantao_proto::admin::v1::Warning;
 use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::Phrase;
 use std::collections::BTreeSet;
@@ -87,11 +86,13 @@ kinds! {
 }
 
 /// Returns the finding about the proof of 3-2-1, given that all nodes answer. A proof that a node missed predates its return.
-pub(super) fn copy_proof_finding(facts: &ProtectionFacts, found: &[Warning]) -> Option<Finding> {
+pub(super) fn copy_proof_finding<'a>(
+    facts: &ProtectionFacts,
+    mut found_kinds: impl Iterator<Item = &'a str>,
+) -> Option<Finding> {
     let fails =
         facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered));
-    let is_by_design =
-        found.iter().any(|one| [FEW_VOTERS.name, MEDIA_SHARED.name, ONE_MEDIUM.name].contains(&&*one.case));
+    let is_by_design = found_kinds.any(|kind| [FEW_VOTERS.name, MEDIA_SHARED.name, ONE_MEDIUM.name].contains(&kind));
     let severity = if is_by_design { Severity::Task(Urgency::Risk) } else { UNPROVED_COPIES.severity };
     fails.then(|| Finding { severity, ..UNPROVED_COPIES.finding() })
 }

@@ -100,7 +100,8 @@ impl TodoList {
         };
         let mut facts = self.protection.facts(period, proof.as_deref())?;
         let mut findings = self.collector.merge_findings(&members)?;
-        let unproved = duties::copy_proof_finding(&facts, &findings).filter(|_| is_complete && has_proof_ended);
+        let found_kinds = findings.iter().map(|one| one.case.as_str());
+        let unproved = duties::copy_proof_finding(&facts, found_kinds).filter(|_| is_complete && has_proof_ended);
         let duties = self.row_based_tasks(lang, &facts)?;
         findings.extend(unproved.iter().chain(&duties).map(Finding::to_wire));
         let items = convert::todo_entries(lang, &findings, &self.requests)?;

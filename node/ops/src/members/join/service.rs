@@ -142,10 +142,10 @@ impl rpc::peer::JoinService for JoinServer {
             convert::redeem_token_command(node)?;
         }
         let answer = self.invitations.submit_application(key.as_bytes(), request.into_inner())?;
-        let needs_paper = answer.keyed && self.lacks_root_key();
+        let needs_recovery_key = answer.keyed && self.lacks_root_key();
         let now_ms = self.requests.clock().now().millis();
         let format_level = self.requests.format_level().unwrap_or_default();
-        Ok(v1::ApplyResponse { needs_paper, now_ms, format_level, has_tunnels: true, ..answer })
+        Ok(v1::ApplyResponse { needs_paper: needs_recovery_key, now_ms, format_level, has_tunnels: true, ..answer })
     }
 
     async fn fetch_root_key(&self, request: call::FetchRootKey) -> Reply<v1::FetchRootKeyResponse> {
@@ -217,9 +217,10 @@ impl rpc::admin::InvitationService for JoinServer {
             self.redeem_token(v1::JoinRequest { token, ..node }).await?
         };
         let node_id = joined.node_id;
-        let needs_paper = joined.keyed && self.lacks_root_key();
+        let needs_recovery_key = joined.keyed && self.lacks_root_key();
         let now_ms = self.requests.clock().now().millis();
-        let answer = v1::ApplyResponse { joined: Some(joined), needs_paper, now_ms, ..Default::default() };
+        let answer =
+            v1::ApplyResponse { joined: Some(joined), needs_paper: needs_recovery_key, now_ms, ..Default::default() };
         Ok(admin::AcceptApplicantResponse { node_id, answer: answer.encode_to_vec().into() })
     }
 }

@@ -4,9 +4,9 @@ use super::vacancy::{DayVacancies, VacancySubject, is_free, nearest_start_times}
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::pages::agenda::occupancy;
-use crate::pages::shared::booking_history::join_parts;
 use crate::pages::shared::directory::{Directory, DirectoryEntry, entry, list_professionals};
 use crate::pages::shared::units::UnitDirectory;
+use crate::pages::shared::words::join_parts;
 use crate::session::staff_request::StaffRequest;
 use jiff::civil::{Date, Time};
 use plantao_net::normalize::fold_case_and_accents;

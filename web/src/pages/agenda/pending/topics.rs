@@ -4,9 +4,9 @@
 
 use super::card::{ConflictSide, DiscardOption, MERGE, PendingCard, PendingCase};
 use crate::common::fields::id_text;
-use crate::pages::shared::booking_history::join_parts;
 use crate::pages::shared::patients::read_registration;
 use crate::pages::shared::words;
+use crate::pages::shared::words::join_parts;
 use axum::body::Bytes;
 use plantao_client::patients::display_name;
 use plantao_client::services::LOCAL;
