@@ -224,7 +224,7 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consents: &[Consent]
         .left(Phrase("revoked"), |consent| revoked_cell(lang, consent))
         .number(Phrase("version"), |consent| Cell::version(consent.version))
         .left(Phrase("id"), |consent| ids::format_id(&consent.id));
-    Report::many("consent_list", "consents", consents.iter().map(to_json), table).as_of(as_of)
+    Report::many("consent_list", "consents", consents.iter().map(to_json), table).read_at(as_of)
 }
 
 fn consent_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consent: &Consent, names: &Names) -> Report {
@@ -245,7 +245,7 @@ fn consent_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consent: &Consent
         (Phrase("version"), Cell::version(consent.version)),
         (Phrase("document"), document.as_ref().into()),
     ];
-    Report::one("consent", "consent", item, Table::from_fields(lang, fields)).as_of(as_of)
+    Report::one("consent", "consent", item, Table::from_fields(lang, fields)).read_at(as_of)
 }
 
 #[cfg(test)]

@@ -350,7 +350,7 @@ fn list_view(as_of: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -
         .left(Phrase("id"), |patient| ids::format_id(&patient.id))
         .left(Phrase("unit"), |patient| names.name_or_id(&patient.unit_id))
         .number(Phrase("version"), |patient| Cell::version(patient.version));
-    Report::many("patient_list", "patients", values, table).as_of(as_of)
+    Report::many("patient_list", "patients", values, table).read_at(as_of)
 }
 
 fn to_json(patient: &Patient) -> Object {
@@ -403,7 +403,7 @@ fn patient_view(lang: Lang, as_of: Option<&AsOf>, patient: &Patient, names: &Nam
         (Phrase("birth-date"), time::format_birth_date(&who.birth_date, lang).into()),
         (Phrase("document"), format_size(lang, who.document.len() as u64).into()),
     ]);
-    Report::one("patient", "patient", to_json(patient), Table::from_fields(lang, fields)).as_of(as_of)
+    Report::one("patient", "patient", to_json(patient), Table::from_fields(lang, fields)).read_at(as_of)
 }
 
 fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: bool) -> Report {
@@ -422,7 +422,7 @@ fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: b
         .left(Phrase("id"), |patient| ids::format_id(&patient.id))
         .number(Phrase("version"), |patient| Cell::version(patient.version))
         .wide_if(!patients.iter().any(|patient| is_provisional(patient.version)));
-    Report::many("patient_find", "patients", patients.iter().map(to_json), table).with_head(head).as_of(as_of)
+    Report::many("patient_find", "patients", patients.iter().map(to_json), table).with_head(head).read_at(as_of)
 }
 
 #[cfg(test)]

@@ -242,7 +242,7 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, records: &[RecordHea
         .left(Phrase("id"), |head| ids::format_id(&head.id));
     let kinds = gaps.iter().map(|gap| gap.kind().as_str_name().trim_start_matches("GAP_KIND_").to_lowercase());
     let head = object! { gaps: Vec<String> = kinds.collect() };
-    Report::many("record_list", "records", records.iter().map(to_json), table).as_of(as_of).with_head(head)
+    Report::many("record_list", "records", records.iter().map(to_json), table).read_at(as_of).with_head(head)
 }
 
 fn record_view(lang: Lang, zone: &Zone, response: &GetRecordResponse, names: &Names) -> Report {
@@ -272,7 +272,7 @@ fn record_view(lang: Lang, zone: &Zone, response: &GetRecordResponse, names: &Na
         fields.push((Phrase("reason"), response.reason.as_str().into()));
     }
     fields.push((Phrase("document"), document.as_ref().into()));
-    Report::one("record", "record", item, Table::from_fields(lang, fields)).as_of(response.as_of.as_ref())
+    Report::one("record", "record", item, Table::from_fields(lang, fields)).read_at(response.as_of.as_ref())
 }
 
 #[cfg(test)]

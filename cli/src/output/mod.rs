@@ -99,7 +99,7 @@ impl Report {
     }
 
     /// Adds the log position that the response reflects.
-    pub(crate) fn as_of(self, as_of: Option<&AsOf>) -> Self {
+    pub(crate) fn read_at(self, as_of: Option<&AsOf>) -> Self {
         self.with_head(json::report_as_of_fields(as_of))
     }
 }

@@ -88,5 +88,5 @@ pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[A
         .wide(Phrase("privacy-reviewed-by"), |alert| &alert.reviewed_by)
         .wide(Phrase("privacy-explanation"), |alert| &alert.explanation)
         .with_footer(footer);
-    Report::many("usage_alerts", "alerts", alerts.iter().map(value), table).as_of(at)
+    Report::many("usage_alerts", "alerts", alerts.iter().map(value), table).read_at(at)
 }

@@ -160,7 +160,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests
         .left(Phrase("state"), |request| stage_labels(request).cell(lang))
         .wide(Phrase("privacy-permitted-until"), |request| time(request.permitted_until_ms))
         .wide(Phrase("end"), |request| time(request.ended_ms));
-    Report::many("copy_requests", "requests", requests.iter().map(value), table).as_of(as_of)
+    Report::many("copy_requests", "requests", requests.iter().map(value), table).read_at(as_of)
 }
 
 pub(super) fn export_report(lang: Lang, number: u32, file: &str, summary: &CopySummary) -> Report {

@@ -79,5 +79,5 @@ pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
         .with_footer(footer);
     Report::many("desk_duties", "duties", duties.duties.iter().map(value), table)
         .with_head(head)
-        .as_of(duties.as_of.as_ref())
+        .read_at(duties.as_of.as_ref())
 }

@@ -205,5 +205,5 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
     let footer =
         actors::omission_footnotes(lang, inventory.partial).chain(lacks).chain(files.verify_hint(lang)).collect();
     let table = Table { rows, footer, ..Table::from_fields(lang, Vec::new()) };
-    Report::one("inventory", "inventory", value, table).as_of(inventory.as_of.as_ref())
+    Report::one("inventory", "inventory", value, table).read_at(inventory.as_of.as_ref())
 }

@@ -157,5 +157,5 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
         .left(Phrase("state"), |place| state_cell(lang, place))
         .wide(Phrase("id"), format_place_id)
         .with_footer(footer);
-    Report::many("residency", "places", places.iter().map(to_json), table).with_head(head).as_of(as_of.as_ref())
+    Report::many("residency", "places", places.iter().map(to_json), table).with_head(head).read_at(as_of.as_ref())
 }

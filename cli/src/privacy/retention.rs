@@ -127,7 +127,7 @@ fn expired_retentions_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, reten
     let rows = retentions.iter().map(|retention| retention_cells(reader, retention).into()).collect();
     let footer = (!retentions.is_empty()).then(|| say!(reader.lang, "erasure-request-on-page"));
     let table = Table::new(RETENTION_COLUMNS.map(Column::left).into(), rows).with_footer(footer);
-    Report::many("retention_expired", "terms", retentions.iter().map(retention_json), table).as_of(as_of)
+    Report::many("retention_expired", "terms", retentions.iter().map(retention_json), table).read_at(as_of)
 }
 
 fn retention_report(reader: &Formatter<'_>, chart_years: u32, response: &GetRetentionResponse) -> Report {
@@ -146,7 +146,7 @@ fn retention_report(reader: &Formatter<'_>, chart_years: u32, response: &GetRete
         erased_at: Option<String> = rfc3339_if_set(response.erased_ms),
     };
     let table = Table::from_fields(reader.lang, fields);
-    Report::one("retention", "retention", value, table).as_of(response.as_of.as_ref())
+    Report::one("retention", "retention", value, table).read_at(response.as_of.as_ref())
 }
 
 fn holds_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, all: &[Hold]) -> Report {
@@ -157,7 +157,7 @@ fn holds_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, all: &[Hold]) -> R
         .wide(Phrase("author"), |hold| ids::format_id(&hold.set_by))
         .left(Phrase("reason"), |hold| &hold.reason)
         .with_footer(footer);
-    Report::many("holds", "holds", all.iter().map(hold_json), table).as_of(as_of)
+    Report::many("holds", "holds", all.iter().map(hold_json), table).read_at(as_of)
 }
 
 #[cfg(test)]

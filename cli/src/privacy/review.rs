@@ -121,5 +121,5 @@ pub(super) fn review_report(reader: &Formatter<'_>, response: &GetAccessReviewRe
     let table = actors::actor_table(lang, &response.actors).with_footer(footer).with_title(title);
     Report::many("access_review", "actors", response.actors.iter().map(actors::to_json), table)
         .with_head(head)
-        .as_of(response.as_of.as_ref())
+        .read_at(response.as_of.as_ref())
 }

@@ -82,5 +82,5 @@ pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> 
         .with_footer(footer);
     Report::many("statistics", "cells", counted.cells.iter().map(value), table)
         .with_head(head)
-        .as_of(counted.as_of.as_ref())
+        .read_at(counted.as_of.as_ref())
 }

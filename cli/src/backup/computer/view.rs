@@ -26,7 +26,7 @@ pub(super) enum Change {
 pub(super) fn list_report(reader: &Formatter<'_>, list: &ListComputersResponse) -> Report {
     let mut table = computer_table(reader, &list.computers);
     table.footer.extend(list.computers.is_empty().then(|| say!(reader.lang, "computer-no-computers")));
-    Report::many("computer_list", "computers", list.computers.iter().map(to_json), table).as_of(list.as_of.as_ref())
+    Report::many("computer_list", "computers", list.computers.iter().map(to_json), table).read_at(list.as_of.as_ref())
 }
 
 pub(super) fn change_report(reader: &Formatter<'_>, computer: &Computer, change: Change) -> Report {

@@ -79,7 +79,7 @@ fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListApp
         .with_footer(footer);
     Report::many("appointment_history", "versions", response.versions.iter().map(to_json), table)
         .with_head(head)
-        .as_of(response.as_of.as_ref())
+        .read_at(response.as_of.as_ref())
 }
 
 #[cfg(test)]

@@ -401,7 +401,7 @@ fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointment
         .wide(Phrase("encaixe"), |booking| Cell::yes_or_no(lang, booking.encaixe))
         .left(Phrase("id"), |booking| ids::format_id(&booking.id))
         .number(Phrase("version"), |booking| Cell::version(booking.version));
-    Report::many("appointment_list", "appointments", appointments.iter().map(to_json), table).as_of(as_of)
+    Report::many("appointment_list", "appointments", appointments.iter().map(to_json), table).read_at(as_of)
 }
 
 fn booking_view(formatter: &BookingFormatter, as_of: Option<&AsOf>, booking: &Appointment, content: bool) -> Report {
@@ -426,7 +426,7 @@ fn booking_view(formatter: &BookingFormatter, as_of: Option<&AsOf>, booking: &Ap
         fields.push((Phrase("document"), document.as_ref().into()));
         item.extend(object! { service: &str = &booking.service, document: &str = &document });
     }
-    Report::one("appointment", "appointment", item, Table::from_fields(formatter.lang, fields)).as_of(as_of)
+    Report::one("appointment", "appointment", item, Table::from_fields(formatter.lang, fields)).read_at(as_of)
 }
 
 #[cfg(test)]

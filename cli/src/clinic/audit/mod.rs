@@ -179,7 +179,7 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntr
         .wide(Phrase("request"), |entry| ids::format_id(&entry.request_id))
         .left(Phrase("outbox-made"), |entry| zone.format_minute_if_set(entry.made_ms, lang))
         .wide_if(entries.iter().all(|entry| entry.made_ms == 0));
-    Report::many("audit_list", "entries", entries.iter().map(to_json), table).as_of(as_of)
+    Report::many("audit_list", "entries", entries.iter().map(to_json), table).read_at(as_of)
 }
 
 fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
@@ -197,7 +197,7 @@ fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
         (Phrase("head"), ids::hex(&response.head).into()),
         (Phrase("node"), node.into()),
     ];
-    Report::one("audit_verify", "trail", item, Table::from_fields(lang, fields)).as_of(response.as_of.as_ref())
+    Report::one("audit_verify", "trail", item, Table::from_fields(lang, fields)).read_at(response.as_of.as_ref())
 }
 
 #[cfg(test)]

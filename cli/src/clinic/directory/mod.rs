@@ -91,7 +91,7 @@ pub(crate) async fn run_practitioner_command(command: PractitionerCommand, sessi
     let (as_of, practitioners) = cluster.practitioners(unit).await?;
     let names = Names::load_directory(session, &cluster).await;
     let report = entries_report("practitioner_list", "practitioners", &practitioners, &names, session.out.lang);
-    session.print_list(&report.as_of(as_of.as_ref()))
+    session.print_list(&report.read_at(as_of.as_ref()))
 }
 
 /// Runs `plantao room`.
@@ -106,7 +106,7 @@ pub(crate) async fn run_room_command(command: RoomCommand, session: &Session) ->
     let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
     let (as_of, rooms) = cluster.rooms(unit).await?;
     let names = Names::load_directory(session, &cluster).await;
-    session.print_list(&entries_report("room_list", "rooms", &rooms, &names, session.out.lang).as_of(as_of.as_ref()))
+    session.print_list(&entries_report("room_list", "rooms", &rooms, &names, session.out.lang).read_at(as_of.as_ref()))
 }
 
 fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> Report {
@@ -132,7 +132,7 @@ fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> R
         .left(Phrase("name"), |unit| display_name(&unit.name, unit.retired_ms, lang))
         .wide(Phrase("id"), |unit| ids::format_id(&unit.id))
         .with_footer(footer);
-    Report::many("unit_list", "units", values, table).as_of(as_of)
+    Report::many("unit_list", "units", values, table).read_at(as_of)
 }
 
 pub(super) fn former_names(names: &[FormerName]) -> Vec<&str> {
@@ -245,7 +245,7 @@ pub(crate) mod samples {
             Room { retired_ms: sample_as_of().time_ms, ..room(2, "centro-laser") },
         ];
         entries_report("room_list", "rooms", &rooms, &Names::sample([(1, "Clínica Centro")]), lang)
-            .as_of(Some(&sample_as_of()))
+            .read_at(Some(&sample_as_of()))
     }
 
     #[test]

@@ -59,7 +59,7 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, files: 
             .left(Phrase("reason"), |(_, withdrawal)| &withdrawal.reason)
             .left(Phrase("restorable-until"), |(_, withdrawal)| time(withdrawal.restorable_until_ms));
     }
-    Report::many("file_list", "files", files.iter().map(to_json), table).as_of(as_of)
+    Report::many("file_list", "files", files.iter().map(to_json), table).read_at(as_of)
 }
 
 pub(super) fn put_report(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report {

@@ -175,7 +175,7 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, now_ms:
         .wide(Phrase("visit"), |image| ids::format_id(&image.visit_id))
         .left(Phrase("id"), |image| ids::format_id(&image.id));
     let table = with_restriction_footnote(table.into(), lang, images.iter());
-    Report::many("image_list", "images", images.iter().map(|image| to_json(image, now_ms)), table).as_of(as_of)
+    Report::many("image_list", "images", images.iter().map(|image| to_json(image, now_ms)), table).read_at(as_of)
 }
 
 pub(super) struct ImageFormatter<'a> {
@@ -217,7 +217,7 @@ pub(super) fn image_report(shown: &ImageFormatter<'_>, as_of: Option<&AsOf>, ima
     ];
     fields.retain(|(_, cell)| !cell.text.is_empty());
     let table = with_restriction_footnote(Table::from_fields(lang, fields), lang, std::iter::once(image));
-    Report::one("image", "image", item, table).as_of(as_of)
+    Report::one("image", "image", item, table).read_at(as_of)
 }
 
 fn upload_json(put: &UploadResult) -> Object {
@@ -353,7 +353,7 @@ pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageRespons
         .with_footer([verdict]);
     Report::many("image_verify", "copies", answer.copies.iter().map(item), table)
         .with_head(head)
-        .as_of(answer.as_of.as_ref())
+        .read_at(answer.as_of.as_ref())
 }
 
 /// Returns the exit code or the failure of `image verify`.

@@ -111,7 +111,7 @@ pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImports
         .with_footer(footer);
     Report::many("import_list", "imports", response.imports.iter().map(import_json), table)
         .with_head(head)
-        .as_of(response.as_of.as_ref())
+        .read_at(response.as_of.as_ref())
 }
 
 pub(super) fn source_name(name: &str, lang: Lang) -> String {

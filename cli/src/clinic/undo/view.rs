@@ -190,7 +190,7 @@ impl UndoPlan {
         };
         Report::many(kind, "items", self.plan.items.iter().map(to_json), table)
             .with_head(head)
-            .as_of(summary.as_of.as_ref())
+            .read_at(summary.as_of.as_ref())
     }
 
     /// Lists the items to restore first, then the items that stay.

@@ -120,7 +120,7 @@ pub(super) fn list_report(
         })
         .left(Phrase("end"), |erasure| time(erasure.ended_ms))
         .with_footer(footer);
-    Report::many("erasures", "erasures", all.iter().map(to_json), table).with_head(head).as_of(as_of)
+    Report::many("erasures", "erasures", all.iter().map(to_json), table).with_head(head).read_at(as_of)
 }
 
 pub(super) fn erasure_report(
@@ -157,7 +157,7 @@ pub(super) fn erasure_report(
         .left(Phrase("state"), |place| place_state_labels(place).cell(lang))
         .left(Phrase("valid-from"), |place| reader.zone.format_minute_if_set(place.since_ms, lang))
         .with_footer(footer);
-    Report::one("erasure_report", "report", document, table).as_of(signed.as_of.as_ref())
+    Report::one("erasure_report", "report", document, table).read_at(signed.as_of.as_ref())
 }
 
 fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<String> {

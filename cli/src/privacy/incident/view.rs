@@ -165,7 +165,7 @@ pub(in crate::privacy) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsO
             incident.affected.map(|count| count.patients.to_string()).unwrap_or_default()
         })
         .left(Phrase("state"), |incident| state_cell(lang, incident));
-    Report::many("incidents", "incidents", incidents.iter().map(to_json), table).as_of(as_of)
+    Report::many("incidents", "incidents", incidents.iter().map(to_json), table).read_at(as_of)
 }
 
 fn entry_json(entry: &IncidentEntry) -> Object {
@@ -245,7 +245,7 @@ pub(in crate::privacy) fn file(
         files: Option<Object> = files.to_json(),
     };
     let table = Table::from_fields(lang, fields).with_footer(footer);
-    Report::one("incident", "file", item, table).as_of(file.as_of.as_ref())
+    Report::one("incident", "file", item, table).read_at(file.as_of.as_ref())
 }
 
 pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[AffectedPatient]) -> Report {

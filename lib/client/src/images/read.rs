@@ -16,7 +16,6 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use tonic::Status;
 
 /// A download fails after this long without progress.
 const STALL_TIME_MAX: Duration = Duration::from_secs(60);
