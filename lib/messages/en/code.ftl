@@ -954,9 +954,10 @@ code-NODE_NEEDED = the others cannot carry on without this node
     .removal-fix = first add another server with a public address: plantao member add NAME --off-site; or give member replace that address with --call
 
 code-NO_QUORUM = too few of the remaining voters answer
-    .fix = restart the voters that do not answer, or demote them first
+    .fix = restart the voters that do not answer, or demote them first; if a voter is under maintenance, end that maintenance
     .why = after this membership change the cluster would have no majority, and all writes would stop.
     .detail = of the { $voters } remaining voters, only { $answering } answer
+    .maintenance = after this change the cluster would depend on { $name }, which is under maintenance and may be switched off; keep it running, and first run plantao maintenance stop { $name }
 
 code-MEMBER_CHANGE_UNDER_WAY = another membership change is still under way
     .fix = wait until it is done: plantao member diff shows its steps

@@ -966,9 +966,10 @@ code-NODE_NEEDED = os outros não conseguem continuar sem este nó
     .removal-fix = antes, adicione outro servidor com endereço público: plantao member add NOME --off-site; ou informe esse endereço ao member replace com --call
 
 code-NO_QUORUM = a maioria dos votantes que sobrariam não responde
-    .fix = ligue os que não respondem ou tire antes o voto deles
+    .fix = ligue os que não respondem ou tire antes o voto deles; se um votante está em manutenção, encerre essa manutenção
     .why = sem maioria, nada mais seria gravado.
     .detail = dos { $voters } votantes que sobrariam, só { $answering } respondem
+    .maintenance = depois desta mudança o cluster dependeria de { $name }, que está em manutenção e pode ser desligado; mantenha-o ligado e execute antes plantao maintenance stop { $name }
 
 code-MEMBER_CHANGE_UNDER_WAY = outra mudança de membros está em andamento
     .fix = espere ela terminar: plantao member diff mostra os passos

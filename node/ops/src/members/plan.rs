@@ -17,8 +17,8 @@
 //! that an operator has demoted.
 
 use super::safety_checks::{
-    Departure, DesiredMember, DesiredMembership, FilesOnLeavingNodes, MembershipRefusal, WaitReason,
-    check_membership_change, has_responding_majority, is_responding, promotion_wait_reason,
+    Departure, DesiredMember, DesiredMembership, FilesOnLeavingNodes, MembershipRefusal, WaitReason, check_majority,
+    check_membership_change, is_responding, promotion_wait_reason,
 };
 use crate::signals::links;
 use plantao_node_raft::consensus::types::Member;
@@ -33,11 +33,13 @@ use std::time::Duration;
 /// Reads the desired membership from the rows. `actor_of` returns the actor id under which a node proposes.
 pub(super) fn read_desired_membership(
     view: &dyn View,
+    now: ClusterTime,
     actor_of: impl Fn(NodeId) -> ActorId,
     departure_of: impl Fn(NodeId) -> Option<Departure>,
 ) -> Result<DesiredMembership, ViewFault> {
     let standings = layout::effective_roles(view)?;
     let role_after_replacement = layout::role_for_departing_member(view)?;
+    let node_in_maintenance = rows::leadership_policy(view)?.node_in_maintenance(now);
     let mut wanted = DesiredMembership::new();
     for (id, row) in rows::every_node(view)? {
         let Some(&role) = standings.get(&id) else { continue };
@@ -50,6 +52,7 @@ pub(super) fn read_desired_membership(
             member: Member { name: about.name, peer_address: about.peer_address, keyed: about.keyed },
             site: about.site,
             is_by_operator: role == DesiredRole::Learner && decided.is_some_and(|row| !is_by_node(row.by)),
+            is_in_maintenance: node_in_maintenance == Some(id),
             role_after_replacement,
             departure: departure_of(id),
         };
@@ -129,8 +132,6 @@ pub(super) struct ReplacementPolicy {
     pub(super) after: Option<Duration>,
     /// How long this node has been the leader. A member that it never heard from has been silent for at least that long.
     pub(super) leading_for: Duration,
-    /// The node under maintenance, which neither loses nor gets a vote automatically.
-    pub(super) node_in_maintenance: Option<NodeId>,
 }
 
 impl ReplacementPolicy {
@@ -142,7 +143,7 @@ impl ReplacementPolicy {
         leading_for: Duration,
     ) -> Self {
         let after = after.filter(|_| !policy.is_paused(now) && !policy.is_in_maintenance(now));
-        Self { after, leading_for, node_in_maintenance: policy.node_in_maintenance(now) }
+        Self { after, leading_for }
     }
 }
 
@@ -267,7 +268,7 @@ fn plan_vote_changes(desired: &DesiredMembership, status: &RaftStatus, plan: &mu
     let decided = desired.values().filter(|want| want.role == DesiredRole::Voter).count();
     let (wait, step) = match (promoted, demoted) {
         (None, None) => (WaitReason::Later, None),
-        _ if !has_responding_majority(status, &after) => (WaitReason::Unsafe, None),
+        _ if check_majority(desired, status, &after).is_err() => (WaitReason::Unsafe, None),
         (None, Some(_)) if after.len() < decided => (WaitReason::Later, None),
         (Some(node), Some(_)) if voters.len() == 1 => (WaitReason::Next, Some(MembershipStep::Promote { node })),
         (_, Some(demoted)) if demoted == status.node => plan_handover(status, after.intersection(&voters).copied()),
@@ -312,7 +313,8 @@ fn vote_to_move(desired: &DesiredMembership, status: &RaftStatus, policy: Replac
         for (new, want) in desired.iter().filter(|_| is_silent || crowding_now > 0) {
             let is_free = want.role == DesiredRole::Learner && promotion_wait_reason(status, *new) == WaitReason::Next;
             if is_free
-                && policy.node_in_maintenance.is_none_or(|node| ![old.id, *new].contains(&node.get()))
+                && !want.is_in_maintenance
+                && desired.get(&old.id).is_none_or(|it| !it.is_in_maintenance)
                 && (want.member.keyed || may_be_off_site)
                 && let Some(votes) =
                     crowding(&[role_change(*new, DesiredRole::Voter), role_change(old.id, DesiredRole::Learner)])

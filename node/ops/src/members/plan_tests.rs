@@ -11,8 +11,7 @@ use plantao_node_raft::consensus::RaftRole;
 use plantao_proto::admin::v1::Link;
 use std::collections::BTreeMap;
 
-const NEVER: ReplacementPolicy =
-    ReplacementPolicy { after: None, leading_for: Duration::from_secs(3600), node_in_maintenance: None };
+const NEVER: ReplacementPolicy = ReplacementPolicy { after: None, leading_for: Duration::from_secs(3600) };
 const SECOND: Duration = Duration::from_secs(1);
 
 fn member(id: u64) -> Member {
@@ -85,6 +84,7 @@ fn desired(id: u64, role: DesiredRole) -> DesiredMember {
         member: member(id),
         site,
         is_by_operator,
+        is_in_maintenance: false,
         role_after_replacement: exit,
         departure: None,
     }
@@ -197,7 +197,7 @@ fn replacement_is_recorded_in_the_log_once_it_has_caught_up() {
 
 #[test]
 fn long_silent_voter_is_replaced_if_a_learner_is_ready() {
-    let after = |seconds| ReplacementPolicy { after: Some(SECOND * seconds), leading_for: SECOND * 100, ..NEVER };
+    let after = |seconds| ReplacementPolicy { after: Some(SECOND * seconds), leading_for: SECOND * 100 };
     let mut nodes = FIVE;
     nodes[2].silent_seconds = 50;
     let next = |nodes: &[_], replacement_policy| {
@@ -310,14 +310,34 @@ fn no_site_keeps_a_majority_of_the_votes_if_a_learner_elsewhere_is_ready() {
     );
 }
 
+fn with_maintenance(roles: &[DesiredRole], node: u64) -> DesiredMembership {
+    let mut wanted = desired_membership(roles);
+    wanted.get_mut(&node).unwrap().is_in_maintenance = true;
+    wanted
+}
+
+#[test]
+fn node_under_maintenance_counts_as_off_for_orders_and_steps() {
+    let status = leader_status(&FIVE);
+    let wanted = with_maintenance(&[V, V, V, L, L], 2);
+    let order =
+        |changes: &[MemberChange]| check_membership_change(&wanted, &status, changes, FilesOnLeavingNodes::default());
+    for to in [L, R] {
+        assert!(matches!(order(&[role_change(3, to)]), Err(MembershipRefusal::InMaintenance { name }) if name == "n2"));
+        order(&[role_change(2, to)]).unwrap();
+        order(&[role_change(3, to), role_change(4, V)]).unwrap();
+    }
+    let step = |node| plan_membership(&with_maintenance(&[V, V, L, L, L], node), &status, NEVER).next;
+    assert_eq!([2, 3].map(step), [None, Some(MembershipStep::Demote { node: 3 })]);
+}
+
 #[test]
 fn maintenance_freezes_only_the_maintained_nodes_voter_role() {
     let mut nodes = FIVE;
     nodes[2].silent_seconds = 9;
     let moved = |maintained| {
-        let policy =
-            ReplacementPolicy { after: Some(SECOND * 5), node_in_maintenance: Some(NodeId(maintained)), ..NEVER };
-        vote_to_move(&desired_membership(&[V, V, V, L, L]), &leader_status(&nodes), policy)
+        let policy = ReplacementPolicy { after: Some(SECOND * 5), ..NEVER };
+        vote_to_move(&with_maintenance(&[V, V, V, L, L], maintained), &leader_status(&nodes), policy)
     };
     assert_eq!([2, 3, 4].map(moved), [Some((3, 4)), None, Some((3, 5))]);
 }
@@ -526,7 +546,7 @@ fn every_intermediate_membership_of_fifty_nodes_is_safe() {
         let is_healthy = seed % 2 == 0;
         let mut cluster = SimulatedCluster::new(numbers, is_healthy);
         let replacement_policy =
-            ReplacementPolicy { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND, ..NEVER };
+            ReplacementPolicy { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND };
         let mut steps = 0;
         loop {
             if numbers.number_below(4) == 0 {

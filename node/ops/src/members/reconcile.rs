@@ -322,7 +322,8 @@ impl MembershipReconciler {
 
     fn desired_membership(&self) -> Result<DesiredMembership, Error> {
         let actor_of = |NodeId(id)| node_actor(&Identity::Node { cluster: self.identity.cluster().clone(), id }).id;
-        Ok(read_desired_membership(self.requests.view(), actor_of, |node| self.departures.departure_of(node))?)
+        let now = self.requests.clock().now();
+        Ok(read_desired_membership(self.requests.view(), now, actor_of, |node| self.departures.departure_of(node))?)
     }
 
     fn leading_for(&self) -> Duration {

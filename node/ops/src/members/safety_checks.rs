@@ -58,6 +58,9 @@ pub enum MembershipRefusal {
         voters: usize,
         answering: usize,
     },
+    /// The change relies on a node under maintenance, which may be switched off at any moment.
+    #[error("{}", text!("code-NO_QUORUM.maintenance", name))]
+    InMaintenance { name: String },
     /// Another membership change is still in progress.
     #[error("{}", Phrase("code-MEMBER_CHANGE_UNDER_WAY"))]
     ChangeInProgress,
@@ -95,7 +98,7 @@ impl MembershipRefusal {
     pub const fn code(&self) -> u32 {
         match self {
             Self::Rules(rejection) => rejection.code(),
-            Self::NoQuorum { .. } => code::NO_QUORUM,
+            Self::NoQuorum { .. } | Self::InMaintenance { .. } => code::NO_QUORUM,
             Self::ChangeInProgress => code::MEMBER_CHANGE_UNDER_WAY,
             Self::Silent { .. } => code::NEW_VOTER_SILENT,
             Self::NoSuccessor { .. } => code::NO_SUCCESSOR,
@@ -119,9 +122,8 @@ pub(super) fn check_membership_change(
         had.extend((want.role == DesiredRole::Voter).then_some(*id));
         voters.extend((change_of(*id).unwrap_or(want.role) == DesiredRole::Voter).then_some(*id));
     }
-    if had != voters && !has_responding_majority(status, &voters) {
-        let answering = voters.iter().filter(|id| is_responding(status, **id)).count();
-        return Err(MembershipRefusal::NoQuorum { voters: voters.len(), answering });
+    if had != voters {
+        check_majority(wanted, status, &voters)?;
     }
     if let Some(node) = voters.difference(&had).find(|id| !is_responding(status, **id)) {
         return Err(MembershipRefusal::Silent { node: *node });
@@ -168,17 +170,22 @@ pub(super) fn check_no_needed_relay_leaves(
             want.role == DesiredRole::Learner && want.replaces == Some(id) && is_responding(status, *new)
         })
     };
-    let is_needed = |node: u64| {
+    let is_needed = |node: u64, absent: Option<u64>| {
         // A second relay is no help if it leaves too.
-        let others = wanted.keys().copied().filter(|id| *id != node && (leaving.contains(id) || !stays(*id)));
+        let is_gone = |id: &u64| leaving.contains(id) || !stays(*id) || absent == Some(*id);
+        let others = wanted.keys().copied().filter(|id| *id != node && is_gone(id));
         let relays = topology.clone().without_nodes(&others.collect()).critical_relays();
         relays.iter().any(|relay| relay.node == node)
     };
-    leaving
-        .iter()
-        .copied()
-        .find(|&id| stays(id) && is_responding(status, id) && !has_successor(id) && is_needed(id))
-        .map_or(Ok(()), |node| Err(MembershipRefusal::RelayNeeded { name: links::member_name(status, node) }))
+    for node in leaving.iter().copied().filter(|&id| stays(id) && is_responding(status, id) && !has_successor(id)) {
+        if is_needed(node, None) {
+            return Err(MembershipRefusal::RelayNeeded { name: links::member_name(status, node) });
+        }
+        if let Some(absent) = node_in_maintenance(wanted).filter(|absent| is_needed(node, Some(*absent))) {
+            return Err(MembershipRefusal::InMaintenance { name: links::member_name(status, absent) });
+        }
+    }
+    Ok(())
 }
 
 /// Refuses if the others cannot carry on while `node` is off. Only nodes that have caught up count. `status` must be the leader's.
@@ -224,6 +231,8 @@ pub(super) struct DesiredMember {
     pub(super) site: String,
     /// An operator chose this node's role, so the leader promotes it only to replace a silent voter.
     pub(super) is_by_operator: bool,
+    /// The node may be switched off at any moment, so no change relies on it. It neither loses nor gets a vote automatically.
+    pub(super) is_in_maintenance: bool,
     /// The role that this node gets once its replacement has caught up.
     pub(super) role_after_replacement: DesiredRole,
     /// The latest count of the node's files, if the node is leaving.
@@ -276,7 +285,22 @@ pub(super) fn promotion_wait_reason(status: &RaftStatus, id: u64) -> WaitReason 
     }
 }
 
-/// Whether a majority of `voters` responds.
-pub(super) fn has_responding_majority(status: &RaftStatus, voters: &BTreeSet<u64>) -> bool {
-    voters.iter().filter(|id| is_responding(status, **id)).count() > voters.len() / 2
+/// Refuses unless a majority of `voters` responds. A node under maintenance counts as switched off.
+pub(super) fn check_majority(
+    wanted: &DesiredMembership,
+    status: &RaftStatus,
+    voters: &BTreeSet<u64>,
+) -> Result<(), MembershipRefusal> {
+    let answering = voters.iter().filter(|id| is_responding(status, **id)).count();
+    let majority = voters.len() / 2 + 1;
+    if answering < majority {
+        return Err(MembershipRefusal::NoQuorum { voters: voters.len(), answering });
+    }
+    node_in_maintenance(wanted)
+        .filter(|id| answering == majority && voters.contains(id) && is_responding(status, *id))
+        .map_or(Ok(()), |id| Err(MembershipRefusal::InMaintenance { name: links::member_name(status, id) }))
+}
+
+fn node_in_maintenance(wanted: &DesiredMembership) -> Option<u64> {
+    wanted.iter().find(|(_, want)| want.is_in_maintenance).map(|(id, _)| *id)
 }
