@@ -4,6 +4,7 @@
 //! nodes without a vote ─► the off-site node ─► units ─► the leader; each node's web apps follow it
 //! for each: can the others carry on? ─► restart ─► a new process answers ─► it has caught up, and has its key ─► it stays up
 //! ```
+//! A node restarts under a short maintenance. The cluster allows one at a time, so two commands never restart two nodes at once.
 
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
@@ -13,12 +14,15 @@ use crate::output::{Cell, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::topology::Topology;
-use plantao_client::{Cluster, Error};
+use plantao_client::{AdminNode, Cluster, Error};
 use plantao_json::object;
 use plantao_messages::{Lang, say};
-use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, Process, RestartProcessRequest};
+use plantao_proto::admin::v1::set_lead_policy_request::Change;
+use plantao_proto::admin::v1::{
+    GetStatusResponse, Member, NodeMaintenance, NodeRole, Process, RestartProcessRequest, SetLeadPolicyRequest,
+};
 use plantao_proto::refusal::received_text;
-use plantao_text::{Phrase, Text, text};
+use plantao_text::{Phrase, Text, code, text};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -32,6 +36,14 @@ const NODE_UPTIME_MIN: Duration = Duration::from_secs(3);
 const WEB_APP_UPTIME_MIN: Duration = Duration::from_secs(13);
 /// A web app reports to its node once a second whether a new program is installed. A script may have just installed one.
 const WEB_APP_REPORT_DELAY_MAX: Duration = Duration::from_secs(3);
+/// The first format level that has the maintenance of one node.
+const MAINTENANCE_LEVEL: u32 = 8;
+/// The reason tells a restart's maintenance from an operator's.
+const MAINTENANCE_REASON: &str = "plantao restart";
+/// The maintenance only has to last until the leader misses the node, because the leader then refuses the next one anyway.
+const MAINTENANCE_MS: u32 = 60_000;
+/// The rules accept only an end in the future, so the request that ends a maintenance needs this long to reach the log.
+const MAINTENANCE_END_MS: u32 = 2_000;
 
 #[derive(Debug, Args)]
 pub(crate) struct RestartArgs {
@@ -98,7 +110,11 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit> {
             continue;
         }
         session.hint(text!("process-restarting", name = step.label(lang)));
-        step.outcome = run.run_step(step).await?;
+        let outcome = run.run_step(step).await;
+        if step.is_node() {
+            end_maintenance(&cluster, step.server.member.node_id).await;
+        }
+        step.outcome = outcome?;
         exit = match step.outcome {
             RestartOutcome::Refused(_) => Exit::Refused,
             RestartOutcome::Missing => Exit::GoalNotMet,
@@ -120,8 +136,53 @@ fn print_plan(steps: &[RestartStep<'_>], servers: &PolledServers, session: &Sess
     }
 }
 
-/// Whether the others cannot carry on without `node`. The CLI applies the rule of a maintenance itself, because the leader still
-/// runs the former version during an upgrade.
+/// Starts or renews the maintenance for a restart. Returns `false` if the restart has to do without one: the format level is too
+/// low, an operator has put the node under maintenance, or no other voter may lead.
+async fn start_maintenance(leader: &AdminNode, wanted: NodeMaintenance) -> Result<bool, Error> {
+    let status = leader.get_status().await?;
+    let is_by_operator = maintenance_reason(&status, wanted.node_id).is_some_and(|reason| reason != MAINTENANCE_REASON);
+    if status.format_level < MAINTENANCE_LEVEL || is_by_operator {
+        return Ok(false);
+    }
+    let until_ms = status.now_ms.saturating_add(MAINTENANCE_MS.into());
+    match leader.set_lead_policy(maintenance_request(NodeMaintenance { until_ms, ..wanted })).await {
+        Ok(_) => Ok(true),
+        Err(error) if error.code() == Some(code::LAST_VOTER) => {
+            // The other voter may be drained only because its own restart has just begun.
+            let policy = leader.get_status().await?.lead.unwrap_or_default();
+            if policy.maintained_node_id == 0 { Ok(false) } else { Err(error) }
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Ends a restart's maintenance by shortening it, because undraining would also undo an operator's `node drain`. After a failure
+/// the maintenance ends by itself.
+async fn end_maintenance(cluster: &Cluster, node_id: u64) {
+    let Some((leader, _)) = cluster.find_leader().await else { return };
+    // The search may have waited for a silent node, so its status has an old time.
+    let Ok(status) = leader.get_status().await else { return };
+    if maintenance_reason(&status, node_id) != Some(MAINTENANCE_REASON) {
+        return;
+    }
+    let until_ms = status.now_ms.saturating_add(MAINTENANCE_END_MS.into());
+    if leader.set_lead_policy(maintenance_request(NodeMaintenance { node_id, until_ms, force: true })).await.is_ok() {
+        sleep(Duration::from_millis(MAINTENANCE_END_MS.into())).await;
+    }
+}
+
+/// Returns the reason for the maintenance of `node`, if that node is under maintenance.
+fn maintenance_reason(status: &GetStatusResponse, node: u64) -> Option<&str> {
+    let policy = status.lead.as_ref().filter(|policy| policy.maintained_node_id == node)?;
+    policy.node_maintenance.as_ref().map(|window| window.reason.as_str())
+}
+
+fn maintenance_request(maintenance: NodeMaintenance) -> SetLeadPolicyRequest {
+    SetLeadPolicyRequest { reason: MAINTENANCE_REASON.to_owned(), change: Some(Change::NodeMaintenance(maintenance)) }
+}
+
+/// Whether the others cannot carry on without `node`. The answer serves the plan, and a restart that holds no maintenance, such as
+/// one below format level 8. For any other restart the leader decides.
 fn is_node_indispensable<'a>(
     node: u64,
     status: &ClusterStatus,
@@ -223,26 +284,55 @@ impl RollingRestart<'_> {
     /// Returns the id of the process run to end, or the reason why a restart is unsafe at the moment.
     async fn run_id_if_safe_to_restart(&self, step: &RestartStep<'_>) -> Result<u64, String> {
         let (lang, own) = (self.lang, &step.server.member);
-        if step.is_node() && !self.args.force {
-            let probes = status::poll_status(self.cluster).await;
-            let now = ClusterStatus::merge(&probes).ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
-            if now.is_paused() {
-                return Err(say!(lang, "process-in-pause"));
-            }
-            let others = now.members().filter(|it| it.node_id != own.node_id && it.role() != NodeRole::Learner);
-            let unwell =
-                Vec::from_iter(others.filter(|it| !now.is_node_working(it.node_id)).map(|it| it.name.as_str()));
-            // With all voters well, waiting cannot help: the cluster always needs this node, and the plan has said so.
-            if !unwell.is_empty() && is_node_indispensable(own.node_id, &now, probes.iter().flat_map(|one| &one.answer))
-            {
-                return Err(say!(lang, "process-unsafe-now", names = unwell.join(", ")));
-            }
-        }
         match self.fetch_process(step).await {
+            Some(process) if step.is_node() => match self.prepare_node_restart(own).await {
+                Err(why) if !self.args.force => Err(why),
+                _ => Ok(process.run),
+            },
             Some(process) => Ok(process.run),
             None if step.is_node() => Err(say!(lang, "process-silent", node = own.name)),
             None => Err(say!(lang, "process-page-silent", page = step.label(lang), node = own.name)),
         }
+    }
+
+    /// Puts the node under maintenance if the cluster offers that, or returns the reason why the node must keep running.
+    async fn prepare_node_restart(&self, own: &Member) -> Result<(), String> {
+        let (lang, node_id) = (self.lang, own.node_id);
+        let probes = status::poll_status(self.cluster).await;
+        let now = ClusterStatus::merge(&probes).ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
+        if now.is_paused() {
+            return Err(say!(lang, "process-in-pause"));
+        }
+        // The rules would refuse too, but each attempt would cost a log entry.
+        if let Some(other) = now.member_in_maintenance().filter(|it| it.node_id != node_id) {
+            return Err(say!(lang, "process-in-maintenance", node = other.name));
+        }
+        let unwell: Vec<&str> = now
+            .members()
+            .filter(|it| it.node_id != node_id && it.role() != NodeRole::Learner && !now.is_node_working(it.node_id))
+            .map(|it| it.name.as_str())
+            .collect();
+        // With all voters well, waiting cannot help: the cluster always needs this node, and the plan has said so.
+        let force = self.args.force || unwell.is_empty();
+        let leader_id = now.leader.as_ref().map(|leader| leader.id);
+        let leader = status::answering_nodes(self.cluster, &probes).find(|(_, it)| Some(it.node_id) == leader_id);
+        let started = match leader {
+            Some((leader, _)) => start_maintenance(leader, NodeMaintenance { node_id, until_ms: 0, force }).await,
+            None => Ok(false),
+        };
+        let is_safe = match started {
+            Ok(true) => true,
+            Ok(false) => force || !is_node_indispensable(node_id, &now, probes.iter().flat_map(|one| &one.answer)),
+            Err(error) if error.code() == Some(code::NODE_NEEDED) => false,
+            Err(error) => {
+                let why = match error {
+                    Error::Unavailable(answer) => answer.text,
+                    error => Text::Literal(error.to_string()),
+                };
+                return Err(say!(lang, "process-obstacle", name = own.name, why));
+            }
+        };
+        if is_safe { Ok(()) } else { Err(say!(lang, "process-unsafe-now", names = unwell.join(", "))) }
     }
 
     async fn wait_for_restart(&self, step: &RestartStep<'_>, old_run_id: u64) -> RestartOutcome {

@@ -16,6 +16,7 @@ process-refused = not restarted
 process-missing = NOT BACK
 process-untouched = left as it was
 process-unsafe-now = A restart is not safe now, because these nodes do not answer or are not up to date with a leader: { $names }. See plantao todo. To restart one node anyway: plantao restart NAME --force
+process-in-maintenance = { $node } is restarting or under maintenance, and the cluster allows that for one node at a time. Repeat the command later, or end the maintenance: plantao maintenance stop { $node }
 process-in-pause = Automatic changes of leader are paused, so the cluster could be left without one. First: plantao resume
 process-obstacle = { $name } goes on running as before. Remove the cause and repeat: { $why }
 process-page-silent = The { $page } has stopped. See plantao logs { $node } --page. If it is off on purpose: plantao notice retire-page { $node }. To go on without it, one node at a time: plantao restart NAME

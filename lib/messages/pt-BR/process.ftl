@@ -16,6 +16,7 @@ process-refused = não reiniciou
 process-missing = NÃO VOLTOU
 process-untouched = não foi tocado
 process-unsafe-now = Reiniciar agora não é seguro, pois estes nós não respondem ou não estão em dia com um líder: { $names }. Veja plantao todo. Para reiniciar um só nó mesmo assim: plantao restart NOME --force
+process-in-maintenance = { $node } está reiniciando ou em manutenção, e o cluster só aceita isso em um nó por vez. Repita o comando depois, ou encerre a manutenção: plantao maintenance stop { $node }
 process-in-pause = A troca automática de líder está em pausa, e o cluster poderia ficar sem líder. Antes: plantao resume
 process-obstacle = { $name } continua rodando como antes. Remova a causa e repita: { $why }
 process-page-silent = O { $page } está parado. Veja plantao logs { $node } --page. Se ele foi desativado de propósito: plantao notice retire-page { $node }. Para seguir sem ele, um nó de cada vez: plantao restart NOME

@@ -7,6 +7,35 @@ use plantao_test_needs::has_python;
 use rustix::process::Signal;
 
 #[test]
+fn restart_and_member_changes_respect_the_maintenance_of_one_node() {
+    let mut site = SimulatedSite::new();
+    site.follow_manual(include_str!("../scripts/install-direct.md"));
+    site.repeat_until("jardins", "cat $(find . -name pages)", 0, ":7443");
+    let lead = || site.run_json(OFFICE, "plantao status")["lead"].clone();
+
+    // A restart holds the maintenance, and ends it without undoing a drain.
+    site.repeat_until(OFFICE, "plantao node drain cofre --yes", 0, "");
+    let before = lead();
+    let mut restarting = site.spawn(OFFICE, "plantao restart cofre --yes");
+    site.repeat_until(OFFICE, "plantao status", 0, "MANUTENÇÃO de cofre");
+    restarting.expect_success();
+    assert_eq!(lead()["drained_node_ids"], before["drained_node_ids"]);
+    assert!(lead()["node_maintenance"].is_null());
+
+    // An operator's maintenance outlasts the restart of its node, and keeps the other nodes running.
+    site.repeat_until(OFFICE, "plantao maintenance start cofre --until 1h --yes", 0, "");
+    let before = lead();
+    site.run(OFFICE, "plantao restart cofre --yes");
+    assert_eq!(lead()["node_maintenance"], before["node_maintenance"]);
+    site.repeat_until(OFFICE, "plantao restart jardins --yes", 6, "plantao maintenance stop cofre");
+    let remove = "plantao member remove jardins --now --reason furto --confirm jardins --allow-fewer-voters";
+    site.repeat_until(OFFICE, &format!("! {remove}"), 0, "plantao maintenance stop cofre");
+    site.run(OFFICE, "plantao maintenance stop cofre --yes");
+    site.stop("jardins", Signal::KILL);
+    site.repeat_until(OFFICE, remove, 0, "");
+}
+
+#[test]
 fn maintenance_on_the_leader_silences_only_that_nodes_alerts() {
     if !has_python("socketserver") {
         return;

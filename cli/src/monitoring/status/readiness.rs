@@ -22,6 +22,10 @@ impl ClusterStatus {
         self.leadership.pause.is_some()
     }
 
+    pub(crate) fn member_in_maintenance(&self) -> Option<&Member> {
+        self.node(self.leadership.maintained_node_id).map(|node| &node.member)
+    }
+
     /// Whether a node answers, keeps up with a leader, and has the root key if it is a unit.
     pub(crate) fn is_node_working(&self, id: u64) -> bool {
         self.node(id).is_some_and(|node| {
