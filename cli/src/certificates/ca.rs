@@ -1,14 +1,14 @@
 //! Finds and unlocks the certificate authority, for every command that signs.
 
+use crate::certificates::current_ca;
 use crate::failure::{Failure, Result, error_chain};
 use crate::input;
 use crate::session::{Session, context};
 use clap::Args;
-use plantao_client::{AdminNode, Cluster};
+use plantao_client::Cluster;
 use plantao_messages::say;
 use plantao_net::pki;
 use plantao_net::pki::{CertificateAuthority, IssuedCertificate, Passphrase};
-use plantao_proto::admin::v1::GetCertificateRequest;
 use plantao_text::{Phrase, text};
 use std::path::PathBuf;
 
@@ -39,8 +39,22 @@ impl CaArgs {
         CertificateAuthority::open(self.dir.as_ref()?).ok()
     }
 
-    /// Opens the CA for signing, and asks for the recovery key if the CA is protected.
-    pub(crate) fn open_for_signing(&self, session: &Session) -> Result<CertificateAuthority> {
+    /// Opens the CA for a command that also signs without a cluster. Refuses a CA that a running cluster has left behind.
+    pub(crate) async fn open_for_signing(&self, session: &Session) -> Result<CertificateAuthority> {
+        let ca = self.open_unchecked(session)?;
+        current_ca::check_if_cluster_answers(&ca, &[], session).await?;
+        Ok(ca)
+    }
+
+    /// Opens the CA for a command that needs the cluster. Refuses any but the cluster's current CA.
+    pub(crate) async fn open_for_cluster(&self, session: &Session) -> Result<CertificateAuthority> {
+        let ca = self.open_unchecked(session)?;
+        current_ca::check(&ca, &[], session).await?;
+        Ok(ca)
+    }
+
+    /// Opens the CA, and asks for the recovery key if the CA is protected. The caller must ask [`current_ca`] before it signs.
+    pub(crate) fn open_unchecked(&self, session: &Session) -> Result<CertificateAuthority> {
         let directory = self.directory(session)?;
         if !directory.join("authority.json").exists() {
             return Err(Failure::CaError { why: text!("cli-no-ca", directory).to_string() });
@@ -56,15 +70,6 @@ impl CaArgs {
         };
         Ok(CertificateAuthority::open_with_passphrase(&directory, Some(Passphrase::new(&typed)))?)
     }
-}
-
-/// Fails unless `node` trusts the CA. A restore makes a new CA, so the former drive has the right name and the wrong root.
-pub(crate) async fn check_node_trusts_ca(ca: &CertificateAuthority, node: &AdminNode) -> Result<()> {
-    let trusted = node.get_certificate(GetCertificateRequest {}).await?.trusted_roots;
-    if trusted.iter().any(|root| **root == *ca.root_fingerprint().as_bytes()) {
-        return Ok(());
-    }
-    Err(Failure::bad_value("--dir", Phrase("cli-ca-belongs-to-another-cluster")))
 }
 
 /// Starts a new certificate's lease, if it needs one. Open `cluster` before the new certificate replaces any file.

@@ -6,6 +6,7 @@
 //! The certificates are recognised by their names, so no record of the installation is needed.
 //! The list is made before a new server of the same name gets its certificates.
 
+use crate::certificates::current_ca::{self, CaStatus};
 use crate::certificates::operator_certificate;
 use crate::failure::{Failure, Result};
 use crate::session::members::leader_and_members;
@@ -67,6 +68,9 @@ impl LeavingCertificates {
         let mut keys = Self { nodes_with_unknown_certificate, nodes, ..Self::default() };
         if keys.nodes.is_empty() {
             return Ok(keys);
+        }
+        if let Some(ca) = ca {
+            current_ca::check_if_cluster_answers(ca, &[CaStatus::AwaitsStart], session).await?;
         }
         let client = session.admin_cluster()?;
         let (leader, _) = client.find_leader().await.ok_or(Failure::NoLeader)?;

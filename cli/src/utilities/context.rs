@@ -1,13 +1,16 @@
 //! `plantao context list|use|setup|add|rm|show`: the clusters that the CLI knows. The contexts file holds paths, never keys.
 
 use crate::certificates::ca::CaArgs;
+use crate::certificates::current_ca;
 use crate::certificates::operator_certificate::{check_key_is_in_key_store, choose_certificate_name};
 use crate::exit::Exit;
 use crate::failure::error_chain;
 use crate::failure::{Failure, Result};
 use crate::output::{Cell, Report, Table};
 use crate::session::Session;
-use crate::session::context::{contexts_file_failure, contexts_path, follow_moved_relay, sync_context_with_members};
+use crate::session::context::{
+    contexts_file_failure, contexts_path, follow_moved_relay, resolve_context, sync_context_with_members,
+};
 use crate::session::options::GlobalOptions;
 use crate::session::reachability::try_port;
 use clap::{Args, Subcommand};
@@ -124,7 +127,7 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
 }
 
 async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit> {
-    let ca = args.ca.open_for_signing(session)?;
+    let ca = args.ca.open_unchecked(session)?;
     let node = NodePorts { host: args.host.to_string(), first: args.port };
     let state = || {
         let saved = ContextsFile::load(contexts).ok()?;
@@ -133,6 +136,10 @@ async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> 
     };
     let earlier = state();
     if wait_for_endpoint(&node, ca.cluster(), contexts, session).await? == EndpointKind::Node {
+        // Another address may lead to another cluster of this name. There, the TLS handshake checks the CA.
+        if resolve_context(&session.global).is_ok_and(|it| it.context.admin_endpoints.contains(&node.admin())) {
+            current_ca::check_if_cluster_answers(&ca, &[], session).await?;
+        }
         let directory = contexts.with_file_name(ca.cluster().as_str());
         let name = args.name.map_or_else(|| choose_certificate_name(&ca, &directory), Ok)?;
         check_key_is_in_key_store(&directory, &name)?;

@@ -474,6 +474,8 @@ finding-import-incomplete = the last import from { $name } is incomplete (rows o
 
 finding-orphaned-key = the key { $key } was made by { $maker }, who has lost access and may have a copy
     .fix = issue another one for the program with plantao pki issue, and then revoke this one: plantao pki revoke { $serial }
+finding-unrevoked-server = the former server of { $name } (node { $number }) has left the cluster, and still has a valid certificate
+    .fix = plantao pki revoke { $target }
 finding-program-secrets = programs whose secret a former manager may know: { $count }
     .fix = ask a manager to make a new secret for each one, under Pessoas, Programas
 finding-manager-waits = a manager's new link will work after three days, without the confirmation of a manager

@@ -677,6 +677,7 @@ help-pki-revoke-cascade = For an operator: also revoke the certificates that thi
 help-pki-revoke-push = Sign a new revocation list and send it to every node now
 help-pki-revoke-days = Validity of the revocation list, in days
 help-pki-rotate-finish-leave-behind = Finish even if people or programs still use certificates of the old root; nodes then reject them
+help-pki-rotate-start-stick-lost = The CA drive that began the change is lost: discard its new root, and begin again with this drive
 help-pki-rotate-start = Step 1: create a new root certificate, which nodes trust along with the old one
 help-pki-rotate-switch = Step 2: give every node a certificate signed by the new root
 help-pki-rotate-finish = Step 3: stop trusting the old root, once no node uses it

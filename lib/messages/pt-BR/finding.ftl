@@ -474,6 +474,8 @@ finding-import-incomplete = a última importação automática de { $name } deix
 
 finding-orphaned-key = a chave { $key } foi criada por { $maker }, que perdeu o acesso e pode ter uma cópia
     .fix = emita outra para o programa com plantao pki issue, e depois revogue esta: plantao pki revoke { $serial }
+finding-unrevoked-server = o antigo servidor de { $name } (nó { $number }) saiu do cluster e ainda tem um certificado válido
+    .fix = plantao pki revoke { $target }
 finding-program-secrets = programas cujo segredo um ex-gestor pode conhecer: { $count }
     .fix = peça a um gestor para gerar um novo segredo para cada um, em Pessoas, Programas
 finding-manager-waits = o novo link de um gestor vai valer depois de três dias, sem a confirmação de um gestor

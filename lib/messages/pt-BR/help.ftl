@@ -677,6 +677,7 @@ help-pki-revoke-cascade = Para um operador: revoga também os certificados que e
 help-pki-revoke-push = Assina a nova lista de revogação e já a envia a todos os nós
 help-pki-revoke-days = Validade da lista de revogação, em dias
 help-pki-rotate-finish-leave-behind = Conclui mesmo que pessoas ou programas ainda usem certificados da raiz antiga: eles passam a ser recusados
+help-pki-rotate-start-stick-lost = O pendrive da AC que iniciou a troca se perdeu: descarta a nova raiz dele e recomeça com este pendrive
 help-pki-rotate-start = Passo 1: cria o novo certificado raiz, que os nós aceitam junto com o antigo
 help-pki-rotate-switch = Passo 2: assina com a nova raiz e dá um certificado novo a cada nó
 help-pki-rotate-finish = Passo 3: deixa de aceitar a raiz antiga, quando nenhum nó a usa mais

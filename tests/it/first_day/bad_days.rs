@@ -40,7 +40,9 @@ fn install_root_ca_change_and_server_removal_leave_nothing_half_done() {
     site.join(site.spawn("centro", "plantao member add cofre --off-site"), "cofre", "");
     computers_of_one_host_name_get_two_identities(&site);
     web_apps_follow_the_new_root(&mut site);
+    certificate_from_the_spare_drive_is_left_behind(&site);
     servers_leave_with_their_keys(&mut site);
+    certificate_of_a_removed_server_is_a_task(&site);
 }
 
 fn setup_is_finished_by_repeating_it(site: &mut SimulatedSite) {
@@ -107,8 +109,12 @@ fn computers_of_one_host_name_get_two_identities(site: &SimulatedSite) {
 fn web_apps_follow_the_new_root(site: &mut SimulatedSite) {
     site.repeat_until(OFFICE, "plantao pki rotate-ca finish --yes", 6, "rotate-ca start");
     let software = issue_program_command(site, "software", "--role integration");
-    assert!(!site.run(OFFICE, "plantao pki rotate-ca start --yes").contains("Atenção"));
+    site.run(OFFICE, "cp -r /media/autoridade antiga && cp -r antiga perdida");
+    site.run(OFFICE, "plantao pki rotate-ca start --yes --dir perdida");
+    site.repeat_until(OFFICE, "plantao pki rotate-ca start --yes", 2, "--stick-lost");
+    assert!(!site.run(OFFICE, "plantao pki rotate-ca start --yes --stick-lost").contains("Atenção"));
     site.run(OFFICE, "plantao pki rotate-ca switch --yes");
+    assert_stale_drive_is_refused(site);
     site.repeat_until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 2 (integration/software, operator/centro)");
     site.run(OFFICE, "plantao pki renew --now --out . software");
     site.repeat_until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 1 (operator/centro)");
@@ -124,6 +130,39 @@ fn web_apps_follow_the_new_root(site: &mut SimulatedSite) {
         assert_web_app_works(site, server);
     }
     assert_eq!(certificate_states(site, "/software"), ["revoked", "valid"]);
+    assert_stale_drive_is_refused(site);
+}
+
+fn assert_stale_drive_is_refused(site: &SimulatedSite) {
+    for command in [
+        "pki list",
+        "pki issue --name tarde --role integration --out .",
+        "pki rotate-ca start --yes --stick-lost",
+        "keys rotate --new-recovery-file nova.txt --no-wait --yes",
+    ] {
+        site.repeat_until(OFFICE, &format!("plantao {command} --dir antiga"), 2, "troca do certificado raiz");
+    }
+    site.run(OFFICE, "test ! -e nova.txt && plantao pki list --dir /media/autoridade");
+}
+
+fn certificate_from_the_spare_drive_is_left_behind(site: &SimulatedSite) {
+    site.run(OFFICE, "cp -r /media/autoridade reserva");
+    issue_program_command(site, "lab", "--role integration --dir reserva");
+    site.run(OFFICE, "plantao pki rotate-ca start --yes && plantao pki rotate-ca switch --yes");
+    site.run("centro", "plantao context setup 10.0.0.1 --dir /media/autoridade");
+    site.repeat_until(OFFICE, "plantao pki rotate-ca finish --yes --leave-behind", 0, "");
+    eventually(|| {
+        Some(certificate_states(site, "/lab")).filter(|states| *states == ["revoked"]).ok_or("lab".to_owned())
+    });
+}
+
+/// The new certificate stands for one that an interrupted removal has left, because Ctrl-C would race with the revocation.
+fn certificate_of_a_removed_server_is_a_task(site: &SimulatedSite) {
+    issue_program_command(site, "jardins", "--role operator");
+    let task = "plantao todo --all -o json | grep 'pki revoke 2 --machine'";
+    site.repeat_until(OFFICE, task, 0, "");
+    site.run(OFFICE, "plantao pki revoke 2 --machine --yes");
+    site.repeat_until(OFFICE, task, 1, "");
 }
 
 fn servers_leave_with_their_keys(site: &mut SimulatedSite) {

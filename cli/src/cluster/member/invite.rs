@@ -62,7 +62,6 @@ pub(super) async fn run(admission: &NodeAdmission<'_>, call: &DialNewServerArgs,
         Some(_) => (leader.clone(), members.node_id),
         None => most_reachable_node(&cluster, &leader).await?,
     };
-    crate::certificates::ca::check_node_trusts_ca(admission.ca, &host).await?;
     let address = current_members(&members).find(|node| node.node_id == host_id).map(|node| node.peer_address.clone());
     let address = call.address().or(address).filter(|address| is_shell_safe(address)).unwrap_or_default();
     let mut invitation = NodeInvitation::new(name.clone(), address)?;

@@ -113,7 +113,7 @@ pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit>
         let country = args.country.clone().with_default_country(named_there);
         let country = country.choose_country(name.as_str(), country_prompt(session), session).await?;
         let place = JoinKind::New { keyed: !args.off_site };
-        let ca = &args.ca.open_for_signing(session)?;
+        let ca = &args.ca.open_for_cluster(session).await?;
         let admission = NodeAdmission { session, ca, name, join_kind: place, country };
         if let Some(files) = files {
             let (report, has_changed) = request_file::run(&admission, files, Duration::from_hours(args.hours)).await?;
@@ -228,7 +228,7 @@ async fn replace_by_invitation(
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
     let country = args.country.choose_country(&old.name, country_prompt(session), session).await?;
-    let ca = args.ca.open_for_signing(session)?;
+    let ca = args.ca.open_for_cluster(session).await?;
     let locks = block_unlocking(session, old).await?;
     let replaced = async {
         let reason = args.reason.clone();
@@ -273,7 +273,7 @@ async fn replace_by_request_file(
     let oldest = members.nodes.iter().find(|node| node.name == args.old && stays(node));
     let old = oldest.map_or_else(|| find_node(members, &args.old), Ok)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
-    let ca = &args.ca.open_for_signing(session)?;
+    let ca = &args.ca.open_for_cluster(session).await?;
     let lifetime = Duration::from_hours(args.hours);
     let answered_node = files.answered_node(session).await?;
     let is_done = answered_node.is_some_and(|new| new == old.node_id || !stays(old));

@@ -9,7 +9,6 @@
 
 use super::admission::{JoinKind, NodeAdmission};
 use super::catch_up;
-use crate::certificates::ca::check_node_trusts_ca;
 use crate::failure::{Failure, Result};
 use crate::input;
 use crate::output::Report;
@@ -108,8 +107,7 @@ pub(super) async fn run(
     let (NodeAdmission { session, ca, name, .. }, applicant) = (admission, &files.applicant);
     check_matches_request(admission, &files)?;
     let cluster = session.admin_cluster()?;
-    let (leader, members) = leader_and_members(&cluster).await?;
-    check_node_trusts_ca(ca, &leader).await?;
+    let (_, members) = leader_and_members(&cluster).await?;
     let Applicant { request_pem, page_request_pem, peer_address, hosts, .. } = applicant;
     let code = confirmation_code([request_pem, page_request_pem], peer_address, hosts);
     session.hint(text!("install-request-is-from", name, address = applicant.peer_address, code));

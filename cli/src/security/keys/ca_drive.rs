@@ -2,6 +2,7 @@
 //! new recovery key. If nobody can decrypt them any more, a new CA replaces the old CA.
 
 use super::recovery_key::{self, UnitsWithRootKey};
+use crate::certificates::current_ca::{self, CaStatus};
 use crate::certificates::operator_certificate;
 use crate::failure::{Failure, Result};
 use crate::session::Session;
@@ -17,7 +18,6 @@ use plantao_net::pki::{
 use plantao_net::transport::Fingerprint;
 use plantao_proto::admin::v1::{CallingPage, GetCertificateRequest, GetCertificateResponse, KnownCertificate};
 use plantao_proto::public::v1::RotationCause;
-use plantao_text::text;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -49,6 +49,20 @@ impl CaDriveState {
     }
 }
 
+fn known_directory(given: Option<&Path>, session: &Session) -> Result<Option<PathBuf>> {
+    Ok(given.map(Path::to_owned).or(context::resolve_context(&session.global)?.context.ca_directory))
+}
+
+/// Opens the CA drive if it is mounted. Refuses any but the cluster's current CA.
+pub(super) async fn open_mounted_ca(given: Option<&Path>, session: &Session) -> Result<Option<CertificateAuthority>> {
+    let Some(directory) = known_directory(given, session)?.filter(|directory| holds_ca(directory)) else {
+        return Ok(None);
+    };
+    let ca = CertificateAuthority::open(&directory)?;
+    current_ca::check(&ca, &[CaStatus::AwaitsStart], session).await?;
+    Ok(Some(ca))
+}
+
 /// Updates the CA to match a finished rotation. Every case is safe to repeat.
 pub(super) async fn update_ca_after_rotation(
     given: Option<&Path>,
@@ -58,23 +72,18 @@ pub(super) async fn update_ca_after_rotation(
     session: &Session,
 ) -> Result<CaDriveState> {
     let is_lost = matches!(cause, RotationCause::PaperLost | RotationCause::StickLost);
-    let context = context::resolve_context(&session.global)?.context;
-    let known_directory = given.map(Path::to_owned).or(context.ca_directory);
-    if let Some(directory) = known_directory.as_deref().filter(|directory| holds_ca(directory)) {
-        let ca = CertificateAuthority::open(directory)?;
-        if ca.cluster().as_str() != context.cluster {
-            let why = text!("cli-cluster-not", cluster = ca.cluster(), cluster2 = context.cluster);
-            return Err(Failure::bad_value("--dir", why));
-        }
+    if let Some(ca) = open_mounted_ca(given, session).await? {
         if !ca.is_protected() {
-            return Ok(CaDriveState::Unprotected(directory.to_owned()));
+            return Ok(CaDriveState::Unprotected(ca.directory().to_owned()));
         }
         if let Some(ca_drive) = reencrypt_ca(&ca, cause, &mut recovery_keys, units, session).await? {
             return Ok(ca_drive);
         }
     }
     if !is_lost {
-        return Ok(known_directory.map_or(CaDriveState::Unknown, |_| CaDriveState::NeedsFormerRecoveryKey));
+        return Ok(
+            known_directory(given, session)?.map_or(CaDriveState::Unknown, |_| CaDriveState::NeedsFormerRecoveryKey)
+        );
     }
     // Never uses the context's directory: without the CA drive, that path is on this computer's own disk.
     let empty = match given.filter(|directory| !holds_ca(directory)) {

@@ -69,7 +69,10 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
     let former = args.recovery_file.as_deref().map(|file| recovery_key::read_recovery_key(Some(file), "", session));
     let former = former.transpose()?;
     let mut run = RotationRun { args, cluster, session, recovery_keys: RecoveryKeys { former, new: None, new_file } };
-    let id = run.begin_or_resume(fetch_keys(cluster).await?).await?;
+    let keys = fetch_keys(cluster).await?;
+    // Refuses a wrong drive before the keys change.
+    ca_drive::open_mounted_ca(args.dir.as_deref(), session).await?;
+    let id = run.begin_or_resume(keys).await?;
     let (keys, rotation) = run.wait_until_switched(&id).await?;
     if rotation.stage() != RotationStage::Done {
         session.out.print_report(&keys_status_report(&keys, None, cluster, session).await?)?;

@@ -1,14 +1,14 @@
 //! `plantao pki issue`: a certificate for a node, a person or a program.
 
 use super::{issued_certificate_report, parse};
-use crate::certificates::ca::{CaArgs, check_node_trusts_ca, start_certificate_lease};
+use crate::certificates::ca::{CaArgs, start_certificate_lease};
 use crate::failure::Result;
 use crate::input;
 use crate::session::Session;
 use crate::session::idempotence::{CHANGED, Differences, UNCHANGED};
 use crate::session::options::role_parser;
 use clap::Args;
-use plantao_client::{AdminNode, Cluster};
+use plantao_client::Cluster;
 use plantao_net::identity::{ClientRole, Identity, IdentityScope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, LeafSpec};
 use plantao_net::transport::{CertificateProperties, CredentialsPaths};
@@ -58,15 +58,11 @@ struct SubjectArguments {
 }
 
 pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<()> {
-    let ca = args.ca.open_for_signing(session)?;
+    let ca =
+        if args.leased { args.ca.open_for_cluster(session).await? } else { args.ca.open_for_signing(session).await? };
     let lang = session.out.lang;
     let now = SystemTime::now();
     let (request, file) = build_leaf_spec(args, &ca)?;
-    let is_managed = ca.is_protected() || request.terms.marks.leased;
-    let leader = if is_managed { find_leader(&ca, session).await } else { None };
-    if let Some(leader) = &leader {
-        check_node_trusts_ca(&ca, leader).await?;
-    }
     let cluster = request.terms.marks.leased.then(|| session.admin_cluster()).transpose()?;
     let pem = args.request.as_ref().map(|path| input::read_file(path, REQUEST_BYTES_MAX)).transpose()?;
     let pem = pem.as_ref().map(|pem| String::from_utf8_lossy(pem));
@@ -86,7 +82,7 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<()> {
         start_certificate_lease(&cluster, leaf.index_entry()).await?;
         session.note(text!("install-leased"));
     } else if ca.is_protected() && args.whom.name.is_some() {
-        let is_recorded = leader.is_some() && record_in_cluster(leaf.index_entry(), session).await;
+        let is_recorded = has_leader(&ca, session).await && record_in_cluster(leaf.index_entry(), session).await;
         if !is_recorded {
             session.note(text!("install-not-recorded"));
         }
@@ -101,11 +97,11 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<()> {
     Ok(())
 }
 
-/// Returns the leader of the CA's cluster, if the context leads to that cluster and it answers in time.
-async fn find_leader(ca: &CertificateAuthority, session: &Session) -> Option<AdminNode> {
-    let cluster = session.admin_cluster().ok()?;
-    let (leader, status) = tokio::time::timeout(RECORD_TIME_MAX, cluster.find_leader()).await.ok()??;
-    (status.cluster_name == ca.cluster().as_str()).then_some(leader)
+/// Whether the context leads to the CA's cluster, and its leader answers in time.
+async fn has_leader(ca: &CertificateAuthority, session: &Session) -> bool {
+    let Ok(cluster) = session.admin_cluster() else { return false };
+    let leader = tokio::time::timeout(RECORD_TIME_MAX, cluster.find_leader()).await;
+    leader.ok().flatten().is_some_and(|(_, status)| status.cluster_name == ca.cluster().as_str())
 }
 
 /// `cluster` is given if the certificate needs a lease.

@@ -10,6 +10,7 @@ mod revoked_operators;
 mod rotate;
 mod web_apps;
 
+use crate::certificates::current_ca::{self, CaStatus};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::output::{Report, Table};
@@ -107,6 +108,7 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit> 
         PkiCommand::List { dir: None, due } => return leases::list_certificates(due, session).await,
         PkiCommand::List { dir: Some(dir), due } => {
             let ca = CertificateAuthority::open(&dir)?;
+            current_ca::check_if_cluster_answers(&ca, &[CaStatus::AwaitsStart], session).await?;
             let mut issued = ca.issued_certificates()?;
             if due {
                 let now = unix_seconds(now);

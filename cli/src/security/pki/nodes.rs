@@ -1,6 +1,7 @@
 //! The state of the nodes for a renewal, a rotation or a revocation: each node's certificate, and whether it is safe to change
 //! certificates. Each node validates what it is sent.
 
+use crate::certificates::current_ca::CaStatus;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
 use crate::output::{Report, Table};
@@ -44,8 +45,12 @@ impl NodeCertificates {
     /// Asks every node of the context.
     ///
     /// # Errors
-    /// Fails if no node answers, or if a node belongs to another cluster than the CA's.
-    pub(super) async fn fetch(session: &Session, ca: &CertificateAuthority) -> Result<Self> {
+    /// Fails if no node answers, or if for some node the CA is neither current nor `also_accepted`.
+    pub(super) async fn fetch(
+        session: &Session,
+        ca: &CertificateAuthority,
+        also_accepted: &[CaStatus],
+    ) -> Result<Self> {
         let (cluster, label) = session.admin_cluster_and_label()?;
         let requests = cluster.admin_nodes().iter().map(|admin| async move {
             let status = admin.get_status().await.map_err(|error| error_chain(&error))?;
@@ -59,10 +64,7 @@ impl NodeCertificates {
         for (admin, answer) in cluster.admin_nodes().iter().zip(requests) {
             match answer {
                 Ok((status, certificate)) => {
-                    if status.cluster_name != ca.cluster().as_str() {
-                        let why = text!("cli-cluster-not", cluster = ca.cluster(), cluster2 = status.cluster_name);
-                        return Err(Failure::bad_value("--dir", why));
-                    }
+                    CaStatus::compare(ca, &certificate)?.ensure_current(also_accepted)?;
                     if responding.iter().all(|other| other.status.node_id != status.node_id) {
                         responding.push(RespondingNode { admin: admin.clone(), status, certificate });
                     }

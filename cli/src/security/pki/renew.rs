@@ -78,7 +78,7 @@ impl HourWindow {
 }
 
 pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit> {
-    let ca = args.ca.open_for_signing(session)?;
+    let ca = args.ca.open_for_signing(session).await?;
     let (Some(out), Some(name)) = (&args.out, &args.name) else {
         return renew_nodes(&args, &ca, session).await;
     };
@@ -107,7 +107,7 @@ async fn renew_nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Sess
             return Ok(Exit::Done);
         }
     }
-    let nodes = NodeCertificates::fetch(session, ca).await?;
+    let nodes = NodeCertificates::fetch(session, ca, &[]).await?;
     let now_ms = time::now_ms();
     let is_due = |node: &&RespondingNode| args.now || args.leased || node.certificate.renewal_due_ms <= now_ms;
     let due = Vec::from_iter(nodes.responding.iter().filter(is_due));
@@ -156,7 +156,7 @@ async fn renew_node_certificate(
     terms: Option<CertificateTerms>,
 ) -> Result<String> {
     // The previous node may have failed because of its new certificate.
-    NodeCertificates::fetch(session, ca).await?.ensure_all_nodes_healthy()?;
+    NodeCertificates::fetch(session, ca, &[]).await?.ensure_all_nodes_healthy()?;
     let shown = node.admin.get_certificate(GetCertificateRequest {}).await?;
     let identity = parse("identity", &shown.identity)?;
     let signing_request = node.admin.request_certificate(RequestCertificateRequest {}).await?;

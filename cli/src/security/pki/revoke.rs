@@ -64,7 +64,7 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit> 
         return revoke_in_cluster(&args, session).await;
     }
     let now = SystemTime::now();
-    let ca = args.ca.open_for_signing(session)?;
+    let ca = args.ca.open_for_signing(session).await?;
     let reason: RevocationReason = parse("--reason", &args.reason)?;
     let records = ca.find_certificates(&args.whom, now)?;
     let certificates: Vec<Certificate> = records.iter().map(Into::into).collect();
@@ -72,7 +72,7 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit> 
     let revoked = ca.revoke(&args.whom, reason, now)?;
     if args.push {
         let lists = sign_revocation_lists(&ca, args.days, session)?;
-        let nodes = NodeCertificates::fetch(session, &ca).await?;
+        let nodes = NodeCertificates::fetch(session, &ca, &[]).await?;
         let head = object! { revoked: Vec<Object> = revoked.iter().map(super::to_json).collect(), ..json_head(&lists) };
         let results = nodes.push_revocation_lists(&lists.pem).await;
         if nodes.responding.iter().any(|one| one.status.leader_id != 0) {
@@ -139,7 +139,7 @@ fn confirm_revocation(certificates: &[Certificate], yes: bool, label: String, se
 
 /// Signs new revocation lists.
 pub(crate) async fn run_crl_command(args: CrlArgs, session: &Session) -> Result<Exit> {
-    let ca = args.ca.open_for_signing(session)?;
+    let ca = args.ca.open_for_signing(session).await?;
     let lists = sign_revocation_lists(&ca, args.days, session)?;
     let mut head = json_head(&lists);
     if let Some(file) = &args.out {
@@ -147,7 +147,7 @@ pub(crate) async fn run_crl_command(args: CrlArgs, session: &Session) -> Result<
         head.extend(object! { file: &Path = file });
     }
     if args.push {
-        let nodes = NodeCertificates::fetch(session, &ca).await?;
+        let nodes = NodeCertificates::fetch(session, &ca, &[]).await?;
         return print_install_results(session, "revocation_list", head, &nodes.push_revocation_lists(&lists.pem).await);
     }
     let number = lists.number.to_string();

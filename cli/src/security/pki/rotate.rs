@@ -11,6 +11,7 @@ use super::nodes::{InstallResult, NodeCertificates, RespondingNode, print_instal
 use super::renew::renew_node_certificates;
 use super::web_apps;
 use crate::certificates::ca::CaArgs;
+use crate::certificates::current_ca::CaStatus;
 use crate::certificates::leaving_server::short_identity;
 use crate::certificates::operator_certificate;
 use crate::exit::Exit;
@@ -33,7 +34,7 @@ const ROTATION_NOT_STARTED: Phrase = Phrase("cli-every-node-certificate-from-cur
 #[derive(Debug, Subcommand)]
 pub(crate) enum RotateCommand {
     #[command(about = "help-pki-rotate-start")]
-    Start(RotationStepArgs),
+    Start(StartArgs),
     #[command(about = "help-pki-rotate-switch")]
     Switch(RotationStepArgs),
     #[command(about = "help-pki-rotate-finish")]
@@ -46,6 +47,14 @@ pub(crate) struct RotationStepArgs {
     ca: CaArgs,
     #[arg(long, help = "help-door-close-yes")]
     yes: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct StartArgs {
+    #[command(flatten)]
+    step: RotationStepArgs,
+    #[arg(long = "stick-lost", help = "help-pki-rotate-start-stick-lost")]
+    ca_drive_lost: bool,
 }
 
 #[derive(Debug, Args)]
@@ -64,9 +73,10 @@ pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exi
     }
 }
 
-async fn start_rotation(args: &RotationStepArgs, session: &Session) -> Result<Exit> {
-    let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
-    session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
+async fn start_rotation(args: &StartArgs, session: &Session) -> Result<Exit> {
+    let status = if args.ca_drive_lost { CaStatus::LacksPendingRoot } else { CaStatus::Current };
+    let (mut ca, nodes) = open_ca_and_nodes(&args.step, status, session).await?;
+    session.confirm(args.step.yes, &text!("cli-ask", label = nodes.label))?;
     let root = ca.add_root(SystemTime::now())?;
     let results = nodes.install_root_certificates(&ca).await;
     let exit = print_install_results(session, "rotation", json_head("start", &root), &results)?;
@@ -78,7 +88,7 @@ async fn start_rotation(args: &RotationStepArgs, session: &Session) -> Result<Ex
 }
 
 async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Result<Exit> {
-    let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
+    let (mut ca, nodes) = open_ca_and_nodes(args, CaStatus::MissedStep, session).await?;
     // If an interrupted switch is repeated, the signing root is already the new root.
     let root = ca.next_root().unwrap_or(ca.root_fingerprint());
     let trusts_root =
@@ -124,7 +134,7 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
 }
 
 async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit> {
-    let (mut ca, nodes) = open_ca_and_nodes(&args.step, session).await?;
+    let (mut ca, nodes) = open_ca_and_nodes(&args.step, CaStatus::MissedStep, session).await?;
     if ca.next_root().is_some() {
         return out_of_order(Phrase("cli-new-root-not-sign"));
     }
@@ -160,7 +170,9 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit> {
     }
     let exit = print_install_results(session, "rotation", json_head("finish", &root), &results)?;
     copy_roots_to_context(session, &ca)?;
-    revoke_old_root_certificates(session, &ca).await?;
+    // If no root was dropped, a certificate from another copy of the CA may be under the current root.
+    let left_behind: &[String] = if has_old_root { &losing_access } else { &[] };
+    revoke_old_root_certificates(session, &ca, left_behind).await?;
     if !has_old_root {
         session.hint(text!("pki-root-unchanged"));
         return Ok(exit);
@@ -178,10 +190,11 @@ fn out_of_order<T>(why: impl ToString) -> Result<T> {
 /// Opens the CA, and returns it with the nodes if it is safe to change their certificates.
 async fn open_ca_and_nodes(
     args: &RotationStepArgs,
+    also_accepted: CaStatus,
     session: &Session,
 ) -> Result<(CertificateAuthority, NodeCertificates)> {
-    let ca = args.ca.open_for_signing(session)?;
-    let nodes = NodeCertificates::fetch(session, &ca).await?;
+    let ca = args.ca.open_unchecked(session)?;
+    let nodes = NodeCertificates::fetch(session, &ca, &[CaStatus::AwaitsStart, also_accepted]).await?;
     nodes.ensure_all_nodes_healthy()?;
     Ok((ca, nodes))
 }
@@ -301,16 +314,26 @@ fn print_operator_access_hint(session: &Session, left: &[String]) {
 }
 
 /// Revokes the old root's certificates, so that `pki list` does not show them as valid. A caller under the old root cannot do
-/// this.
-async fn revoke_old_root_certificates(session: &Session, ca: &CertificateAuthority) -> Result<()> {
+/// this. `left_behind` names the holders that lose access, whose certificates may come from another copy of the CA.
+async fn revoke_old_root_certificates(
+    session: &Session,
+    ca: &CertificateAuthority,
+    left_behind: &[String],
+) -> Result<()> {
     let issued = ca.issued_certificates()?;
     let root = Some(ca.root_fingerprint().to_string());
     let is_old = |serial: &str| issued.iter().any(|record| record.serial == serial && record.root != root);
-    if operator_certificate::own_certificate(session).is_none_or(|own| is_old(&own.serial)) {
+    let Some(own) = operator_certificate::own_certificate(session).filter(|own| !is_old(&own.serial)) else {
         return Ok(());
-    }
+    };
+    let is_left_behind = |one: &Certificate| {
+        one.serial != own.serial
+            && issued.iter().all(|record| record.serial != one.serial)
+            && left_behind.iter().any(|name| *name == one.identity || name == short_identity(&one.identity))
+    };
     let open = known_certificates(session).await?.into_iter().filter(|known| known.revoked_ms.is_none());
-    let old: Vec<Certificate> = open.filter_map(|known| known.certificate).filter(|one| is_old(&one.serial)).collect();
+    let old: Vec<Certificate> =
+        open.filter_map(|known| known.certificate).filter(|one| is_old(&one.serial) || is_left_behind(one)).collect();
     session.admin_cluster()?.revoke_certificates(old).await.map_err(Failure::from_admin_error)
 }
 

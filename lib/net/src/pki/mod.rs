@@ -216,6 +216,12 @@ impl CertificateAuthority {
         self.next_root
     }
 
+    /// Whether the directory has this root's key, which outlasts the root's retirement.
+    #[must_use]
+    pub fn has_root_key(&self, root: &Fingerprint) -> bool {
+        root_key_path(&self.directory, root).exists()
+    }
+
     /// Returns the trusted roots, as `ca.crt` holds them.
     pub fn roots_pem(&self) -> &str {
         &self.roots_pem

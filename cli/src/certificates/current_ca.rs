@@ -1,0 +1,145 @@
+//! Decides whether a CA directory is the cluster's current one, by comparing its roots with a node's. A restore or a change of
+//! the root leaves copies behind that have the right name and the wrong roots.
+
+use crate::failure::{Failure, Result};
+use crate::session::{Session, context};
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use plantao_net::pki::{CertificateAuthority, root_fingerprints};
+use plantao_net::transport::Fingerprint;
+use plantao_proto::admin::v1::{GetCertificateRequest, GetCertificateResponse};
+use plantao_text::Phrase;
+use std::time::Duration;
+
+/// A command that also works while the cluster is down waits this long for a node.
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// How a CA directory compares with the cluster.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum CaStatus {
+    Current,
+    /// The CA succeeds a lost one, and the nodes do not trust its root before `rotate-ca start`.
+    AwaitsStart,
+    /// The copy has the newest root, but `rotate-ca switch` or `finish` ran with another copy.
+    MissedStep,
+    /// The copy still signs for the nodes, but `rotate-ca start` made a new root on another copy.
+    LacksPendingRoot,
+    /// The nodes have moved on to a root that the copy lacks.
+    Outdated,
+    /// The nodes trust none of the CA's roots.
+    Foreign,
+}
+
+impl CaStatus {
+    pub(crate) fn compare(ca: &CertificateAuthority, node: &GetCertificateResponse) -> Result<Self> {
+        let roots = root_fingerprints(ca.roots_pem().as_bytes())?;
+        let trusted = Vec::from_iter(node.trusted_roots.iter().filter_map(|root| Fingerprint::from_bytes(root)));
+        let in_use = Fingerprint::from_bytes(&node.root);
+        // `start` appends the new root. After an interrupted `finish`, the CA has only the key of the old one.
+        let has_newest = trusted.last().is_some_and(|root| roots.contains(root) || ca.has_root_key(root));
+        let missed_switch = in_use.is_some() && in_use == ca.next_root();
+        let missed_finish = roots.iter().any(|root| !trusted.contains(root) && Some(*root) != ca.next_root());
+        Ok(if !roots.iter().any(|root| trusted.contains(root)) {
+            Self::Foreign
+        } else if in_use.is_some_and(|root| !roots.contains(&root)) {
+            Self::Outdated
+        } else if missed_switch || missed_finish {
+            if has_newest { Self::MissedStep } else { Self::Outdated }
+        } else if !has_newest {
+            Self::LacksPendingRoot
+        } else if trusted.contains(&ca.root_fingerprint()) {
+            Self::Current
+        } else {
+            Self::AwaitsStart
+        })
+    }
+
+    /// Fails unless the CA is current, or the command can work with its status.
+    pub(crate) fn ensure_current(self, also_accepted: &[Self]) -> Result<()> {
+        match self {
+            _ if self == Self::Current || also_accepted.contains(&self) => Ok(()),
+            Self::LacksPendingRoot => Err(Failure::bad_value("--dir", Phrase("cli-ca-lacks-pending-root"))),
+            _ => Err(Failure::bad_value("--dir", Phrase("cli-ca-belongs-to-another-cluster"))),
+        }
+    }
+}
+
+/// Checks the CA for a command that needs the cluster.
+pub(crate) async fn check(ca: &CertificateAuthority, also_accepted: &[CaStatus], session: &Session) -> Result<()> {
+    CaStatus::compare(ca, &fetch_from_any_node(session).await?)?.ensure_current(also_accepted)
+}
+
+/// Checks the CA for a command that also works without a cluster, if the context leads to a running cluster of the CA's name.
+pub(crate) async fn check_if_cluster_answers(
+    ca: &CertificateAuthority,
+    also_accepted: &[CaStatus],
+    session: &Session,
+) -> Result<()> {
+    if !context::resolve_context(&session.global).is_ok_and(|it| it.context.cluster == ca.cluster().as_str()) {
+        return Ok(());
+    }
+    let Ok(Ok(node)) = tokio::time::timeout(ANSWER_TIME_MAX, fetch_from_any_node(session)).await else {
+        return Ok(());
+    };
+    match CaStatus::compare(ca, &node)? {
+        // A trial restore gets a CA of the same name from `pki init`, while the real cluster runs.
+        CaStatus::Foreign if !ca.is_protected() => Ok(()),
+        status => status.ensure_current(also_accepted),
+    }
+}
+
+async fn fetch_from_any_node(session: &Session) -> Result<GetCertificateResponse> {
+    let cluster = session.admin_cluster()?;
+    let mut requests: FuturesUnordered<_> =
+        cluster.admin_nodes().iter().map(|node| node.get_certificate(GetCertificateRequest {})).collect();
+    let mut failure = Failure::NoLeader;
+    while let Some(answer) = requests.next().await {
+        match answer {
+            Ok(node) => return Ok(node),
+            Err(error) => failure = error.into(),
+        }
+    }
+    Err(failure)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::CaStatus::{Current, Foreign, LacksPendingRoot, MissedStep, Outdated};
+    use super::*;
+    use std::time::SystemTime;
+
+    #[test]
+    fn only_the_copy_that_took_every_step_of_a_root_change_is_current() {
+        let directory = tempfile::tempdir().unwrap();
+        let now = SystemTime::now();
+        let path = directory.path().join("ca");
+        let mut ca = CertificateAuthority::create(&"clinica".parse().unwrap(), &path, now).unwrap();
+        let copy = |name: &str| {
+            let to = directory.path().join(name);
+            std::fs::create_dir(&to).unwrap();
+            for entry in std::fs::read_dir(&path).unwrap().map(|entry| entry.unwrap()) {
+                std::fs::copy(entry.path(), to.join(entry.file_name())).unwrap();
+            }
+            CertificateAuthority::open(&to).unwrap()
+        };
+        let (old, before) = (ca.root_fingerprint(), copy("before"));
+        let new = ca.add_root(now).unwrap();
+        let started = copy("started");
+        ca.activate_pending_root().unwrap();
+        let switched = copy("switched");
+        ca.retire_old_roots().unwrap();
+        let statuses = |root: Fingerprint, trusted: &[Fingerprint]| {
+            let node = GetCertificateResponse {
+                root: root.as_bytes().to_vec().into(),
+                trusted_roots: trusted.iter().map(|root| root.as_bytes().to_vec().into()).collect(),
+                ..GetCertificateResponse::default()
+            };
+            [&before, &started, &switched, &ca].map(|ca| CaStatus::compare(ca, &node).unwrap())
+        };
+        assert_eq!(statuses(old, &[old])[..2], [Current, Current]);
+        assert_eq!(statuses(old, &[old, new])[..3], [LacksPendingRoot, Current, Current]);
+        assert_eq!(statuses(new, &[old, new]), [Outdated, MissedStep, Current, Current]);
+        assert_eq!(statuses(new, &[new, old]), [Outdated, MissedStep, Current, Current]);
+        assert_eq!(statuses(new, &[new]), [Foreign, MissedStep, MissedStep, Current]);
+    }
+}
