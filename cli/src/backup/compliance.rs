@@ -7,6 +7,7 @@ use super::NodeArchives;
 use super::view::copy_json;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
+use crate::output::files::write_report;
 use crate::output::table::TableBuilder;
 use crate::output::{Cell, Formatter, Report, Table, Tone, json};
 use crate::session::{Session, ids};
@@ -21,7 +22,7 @@ use plantao_proto::admin::v1::{
     Verdict,
 };
 use plantao_text::{Phrase, text};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
 
@@ -54,13 +55,9 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
         proof_report(&proof, &NodeArchives::fetch(session).await?.newest_response().copies, &session.formatter());
     if let Some(path) = &args.report {
         let document = json::render_document(&report);
-        write_file(path, document.as_bytes())?;
-        if let Some(key) = &key {
-            let signature = key.sign(document.as_bytes()).map_err(ca_failure)?;
-            let mut name = path.as_os_str().to_owned();
-            name.push(".sig");
-            write_file(Path::new(&name), &signature)?;
-        }
+        let signature = key.as_ref().map(|key| key.sign(document.as_bytes())).transpose().map_err(ca_failure)?;
+        let contents = Vec::from_iter([document.as_bytes()].into_iter().chain(signature.as_deref()));
+        write_report("--report", path, &contents)?;
     }
     session.out.print_report(&report)?;
     if let Some(path) = &args.report {
@@ -70,10 +67,6 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
         Verdict::Holds | Verdict::HoldsSimulated => Exit::Done,
         Verdict::DoesNotHold | Verdict::Unspecified => Exit::GoalNotMet,
     })
-}
-
-fn write_file(path: &Path, bytes: &[u8]) -> Result<()> {
-    std::fs::write(path, bytes).map_err(|source| Failure::Other { why: format!("{}: {source}", path.display()) })
 }
 
 async fn request_copy_proof(args: &CopyProofArgs, session: &Session) -> Result<Proof> {

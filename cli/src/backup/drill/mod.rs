@@ -5,7 +5,7 @@ pub(crate) mod view;
 use super::NodeArchives;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
-use crate::output::files::write_failure;
+use crate::output::files::write_report;
 use crate::session::Session;
 use clap::{Args, Subcommand, ValueEnum};
 use plantao_net::archive::is_bucket_url;
@@ -98,9 +98,6 @@ async fn run_drill(args: RunArgs, session: &Session) -> Result<Exit> {
 async fn save_signed_report(number: u32, out: &Path, session: &Session) -> Result<Exit> {
     let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
     let signed = node.get_drill_report(v1::GetDrillReportRequest { number }).await?;
-    let paths = [out.to_owned(), out.with_added_extension("sig"), out.with_added_extension("pub")];
-    for (path, bytes) in paths.iter().zip([&signed.report, &signed.signature, signed.public_key.as_bytes()]) {
-        std::fs::write(path, bytes).map_err(write_failure(path))?;
-    }
-    session.print_list(&view::saved_files_report(session.out.lang, &paths.map(|path| path.display().to_string())))
+    let paths = write_report("--out", out, &[&signed.report[..], &signed.signature[..], signed.public_key.as_bytes()])?;
+    session.print_list(&view::saved_files_report(session.out.lang, &paths))
 }
