@@ -20,6 +20,7 @@ use super::archive::{ChunkScan, erasures};
 use super::common::ConfigArguments;
 use crate::common::console::{write_count, write_line};
 use crate::common::node_directory::{LogReplayExtent, StoppedNodeDirectory};
+use crate::restore::ChangesKeptAcrossRestore;
 use anyhow::{Context, ensure};
 use output::OutputFiles;
 use plantao_net::archive::{FILE_BYTES_MAX, chunk_path};
@@ -83,7 +84,14 @@ impl ExtractArguments {
         let progress = ProgressPrinter::new();
         let on_file = |files: u64| progress.print_if_due(text!("server-rows-files-read", files));
         let replayed = replay(&sources, self.archive.at, &*state, &on_file)?;
+        let later = if self.archive.at.is_some() && self.computer.is_none() && !self.affected.is_wanted {
+            ChangesKeptAcrossRestore::find(&sources, &scratch.path().join("newest"), &state, &progress)?
+        } else {
+            ChangesKeptAcrossRestore::default()
+        };
+        let (later_rows, consents) = later.into_rows();
         let mut state = Overlay::new(&state);
+        state.write(later_rows);
         let (changes, hidden) = privacy::hide_listed_patients(&state, &sources.erasures().doubted, replayed.time)?;
         state.write(changes);
         let lacks = BackupCopyLosses::collect(&sources, &replayed, &ChunkScan::default())?;
@@ -99,6 +107,7 @@ impl ExtractArguments {
             chunks: &chunks,
         };
         let lost = self.write_extract(&state, source)?;
+        write_count(consents, text!("server-consents-revoked-since-then-stay", consents))?;
         erasures::print_erasure_summary(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
         lacks.print(&sources)?;
         self.report_loss(lost)

@@ -62,10 +62,12 @@ pub(crate) struct RestoreChoices<'a> {
     pub(crate) images: ImageRestoreTiming,
 }
 
-/// The changes made after the restored time that a restore must not undo.
+/// The changes made after the restored time that neither a restore nor an extract may undo.
 #[derive(Default)]
-pub(super) struct ChangesKeptAcrossRestore {
+pub(crate) struct ChangesKeptAcrossRestore {
     revocations: Vec<(Actor, Command)>,
+    /// The rows that `revocations` wrote originally.
+    revoked_consents: Changes,
     /// The next unused node id. Certificates with lower ids may exist.
     next_node: u64,
     /// Rows that end access, protect a patient from erasure, or keep an erased patient from reappearing.
@@ -74,7 +76,7 @@ pub(super) struct ChangesKeptAcrossRestore {
 
 impl ChangesKeptAcrossRestore {
     /// Compares `restored` with the newest rows of the archive. Entries alone would not do: some were refused, and a gap hides others.
-    pub(super) fn find(
+    pub(crate) fn find(
         sources: &ArchiveSources,
         scratch: &Path,
         restored: &dyn View,
@@ -91,6 +93,9 @@ impl ChangesKeptAcrossRestore {
                 let command =
                     Command::RevokeConsent(RevokeConsent { consent, seen_version: row.version, reason: step.content });
                 later.revocations.push((consent_revoker(&newest, row.patient, consent)?, command));
+                for key in [rows::consent_row_key(consent), rows::consent_version_key(consent, row.version + 1)] {
+                    later.revoked_consents.insert(key.clone(), newest.get(&key)?);
+                }
             }
         }
         for row in rows::certificates(&newest)?.iter().filter(|row| row.revoked_at.is_some()) {
@@ -107,6 +112,13 @@ impl ChangesKeptAcrossRestore {
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
         Ok(later)
+    }
+
+    /// Returns the changes as rows, and the number of revoked consents. An extract starts no incarnation, so it takes the
+    /// original rows of each revocation, and adds no entry to the audit trail.
+    pub(crate) fn into_rows(mut self) -> (Changes, u64) {
+        self.ended.extend(self.revoked_consents);
+        (self.ended, self.revocations.len() as u64)
     }
 
     pub(super) fn give_up_chunks(&mut self, restored: &dyn View, lost: &[ChunkId]) -> anyhow::Result<()> {

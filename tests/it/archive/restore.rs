@@ -122,6 +122,10 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
         "rm -r centro/data jardins/data cofre/data centro/tls/revoked.pem jardins/tls/node.* cofre/tls/node.*",
     );
 
+    let extract = format!("plantaod extract --from disco --recovery-file papel.txt --at {at} --out antes-do-ataque");
+    clinic.assert_prints(0, &extract, "1 consents revoked since then stay revoked");
+    clinic.run_expecting(0, &format!("grep {consent} antes-do-ataque/records.ndjson | grep -q inactive"));
+
     let restored = clinic.run_json(0, &clinic.restore_command("centro/data", &format!("--from disco --at {at}")));
     assert_eq!(
         ["incarnation", "consents_revoked_again", "revoked_certificates"].map(|key| &restored[key]),
