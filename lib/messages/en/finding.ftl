@@ -592,7 +592,7 @@ finding-hidden-patients = erasure { $number } hides patients: reception does not
 finding-erased-on-removed = { $name } is out of use, and may have the keys of erased patients
     .fix = wipe or destroy it, and declare that: plantao erasure destroyed --node { $node }; if it was stolen or lost: plantao erasure stolen --node { $node }
 finding-erased-on-copy = the copy { $copy } still has the keys of erased patients
-    .fix = run plantao backup attach { $place } now, and again 31 days later; plugging the disk in is not enough
+    .fix = run plantao backup attach { $place } now, and again 31 days later
 finding-erased-on-untracked = the cluster does not track { $name }, which may have the keys of erased patients
     .fix = if it is a backup that you still need, such as that of the last restore: plantao backup attach DIR; once it is wiped or destroyed: plantao erasure destroyed --copy { $id }; if it was stolen or lost: plantao erasure stolen --copy { $id }
 

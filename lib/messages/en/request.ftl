@@ -4,6 +4,7 @@ request-read-view = the database cannot be read back: check the disk
 request-read-state = the database cannot be written: check the disk and its free space
 request-read-diverged = replaying entry { $index } gives different data than the cluster had: use the version that wrote the archive, or a newer one
 request-read-foreign-erasure-list = this is the erasure list of another cluster
+request-read-damaged-erasure-list = this erasure list does not match its own signature, so it was damaged or edited and may lack patients: save the attachment of the last erasure e-mail again
 request-read-no-erasure-list = this file is not a complete erasure list: save the attachment of the last erasure e-mail again
 request-read-no-keys =
     no copy has a good version of the cluster's keys. Add another copy with --from. Damaged:
@@ -65,7 +66,6 @@ request-journal-no-thread = the thread that writes the journal does not start
 request-too-large-for-one-log = too large for one log entry
 request-no-leader-accepts-writes = no leader accepts writes at the moment
 request-too-large-for-one-log-entry = are too large for one log entry: send two batches
-request-file-not-complete-erasure-list = this file is not a complete erasure list
 request-reverses-at-most-10-000 = reverses at most 10,000 bookings: narrow the dates
 request-too-many-changes-after-choose-one = has too many changes after it: choose one patient or a later time
 request-no-such-drill = no drill with this number has ended

@@ -592,7 +592,7 @@ finding-hidden-patients = a eliminação { $number } oculta pacientes: a recepç
 finding-erased-on-removed = { $name } saiu de uso e pode ter as chaves de pacientes eliminados
     .fix = apague ou destrua e declare: plantao erasure destroyed --node { $node }; se foi furtado ou perdido: plantao erasure stolen --node { $node }
 finding-erased-on-copy = a cópia { $copy } ainda tem as chaves de pacientes eliminados
-    .fix = execute plantao backup attach { $place } agora, e de novo 31 dias depois; só conectar o disco não basta
+    .fix = execute plantao backup attach { $place } agora, e de novo 31 dias depois
 finding-erased-on-untracked = o cluster não acompanha { $name }, que pode ter as chaves de pacientes eliminados
     .fix = se é um backup que ainda serve, como o da última restauração: plantao backup attach DIR; se já foi apagado ou destruído: plantao erasure destroyed --copy { $id }; se foi furtado ou perdido: plantao erasure stolen --copy { $id }
 

@@ -4,6 +4,7 @@ request-read-view = não foi possível reler os dados: confira o disco
 request-read-state = não foi possível gravar os dados: confira o disco e o espaço livre
 request-read-diverged = a alteração { $index } leva a dados diferentes dos que o cluster tinha: use a versão que gravou o backup ou uma mais nova
 request-read-foreign-erasure-list = esta lista de eliminações é de outro cluster
+request-read-damaged-erasure-list = esta lista de eliminações não confere com a própria assinatura; ela foi danificada ou editada, e podem faltar pacientes: salve de novo o anexo do último e-mail de eliminação
 request-read-no-erasure-list = este arquivo não é uma lista de eliminações inteira: salve de novo o anexo do último e-mail de eliminação
 request-read-no-keys =
     nenhuma cópia tem uma versão íntegra das chaves do cluster. Acrescente outra cópia com --from. Danificados:
@@ -65,7 +66,6 @@ request-journal-no-thread = não foi possível iniciar a thread que grava o regi
 request-too-large-for-one-log = é grande demais
 request-no-leader-accepts-writes = nenhum líder aceita gravações neste momento
 request-too-large-for-one-log-entry = não cabem em uma entrada do log: envie dois lotes
-request-file-not-complete-erasure-list = este arquivo não é uma lista de eliminações inteira
 request-reverses-at-most-10-000 = desfaz no máximo 10.000 agendamentos: reduza o período
 request-too-many-changes-after-choose-one = tem alterações demais depois dele: escolha um paciente ou um horário posterior
 request-no-such-drill = nenhum simulado com este número terminou

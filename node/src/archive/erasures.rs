@@ -13,7 +13,7 @@ use std::path::PathBuf;
 /// Adds the lists in these files.
 ///
 /// # Errors
-/// A file cannot be read, or is not an erasure list of this cluster.
+/// A file cannot be read, or is not an intact erasure list of this cluster.
 pub(crate) fn add_erasure_list_files(
     erasures: &mut ErasureLists,
     files: &[PathBuf],

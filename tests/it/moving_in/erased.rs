@@ -5,7 +5,7 @@ use crate::privacy::{People, QUICK, wait_for_report};
 use futures_util::StreamExt;
 use plantao_client::services::WatchEvent;
 use plantao_import::{PatientDecision, UndoMode, undo_import};
-use plantao_net::archive::{ErasedKey, ErasureList};
+use plantao_net::archive::{ArchiveSigner, ErasedKey, ErasureList};
 use plantao_synthetic::cpf_with_check_digits;
 use plantao_test_harness::clinic::world::refusal_code;
 use plantao_test_harness::wait::{DEFAULT_TIMEOUT, until};
@@ -119,6 +119,9 @@ async fn a_hidden_patient_counts_as_erased(
         key: until("his file", || async { key_of_only_file(world).ok_or(()) }).await,
         at_ms: list.until_ms,
     });
+    let stranger = ArchiveSigner::from_seed(&[7; 32]);
+    list.cluster_key = stranger.public_key();
+    list.signature = stranger.sign(list.signed_text().as_bytes());
     world.cluster.assert_digests_agree().await;
     ["centro", "cofre"].iter().for_each(|other| world.cluster.links().cut("jardins", other));
     until("provisional work to be taken", || async {

@@ -10,7 +10,7 @@ use crate::clinic::undo::cluster_time_now;
 use crate::cut_off::print_measurement;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_client::{Cluster, Id};
-use plantao_net::archive::{ErasedKey, ErasureList};
+use plantao_net::archive::{ArchiveSigner, ErasedKey, ErasureList};
 use plantao_net::time::{parse_rfc3339, unix_ms};
 use plantao_node_rules::View as _;
 use plantao_node_rules::base::view::Order;
@@ -228,7 +228,11 @@ impl ErasureTrial {
         let [erased, living] = [self.erased[0], self.others[0]].map(|patient| opened.key_of(patient).id().to_string());
         let forged = list.replace(&erased, &living).replace(&erased.replace('-', ""), &living.replace('-', ""));
         assert_ne!(forged, list);
-        fs::write(self.clinic.path("falsa.txt"), forged).unwrap();
+        fs::write(self.clinic.path("editada.txt"), &forged).unwrap();
+        let (mut forged, forger) = (ErasureList::parse(forged.as_bytes()).unwrap(), ArchiveSigner::from_seed(&[7; 32]));
+        forged.cluster_key = forger.public_key();
+        forged.signature = forger.sign(forged.signed_text().as_bytes());
+        fs::write(self.clinic.path("falsa.txt"), forged.text()).unwrap();
 
         if mail_server.is_some() {
             until("the e-mail with the list", || async {
@@ -325,6 +329,12 @@ impl ErasureTrial {
             count_extracted(&self.clinic, &format!("--from gaveta --recovery-file papel.txt {list}"), &self.erased)
         };
         assert_eq!(["", "--erasures lista.txt", "--erasures falsa.txt"].map(shown), [ERASED, 0, 1]);
+
+        let edited = "--from gaveta --erasures editada.txt";
+        let extract = format!("plantaod extract {edited} --recovery-file papel.txt --out recusado");
+        for command in [extract, self.clinic.restore_command("recusado", edited)] {
+            self.clinic.assert_prints(1, &command, "does not match its own signature");
+        }
     }
 
     async fn a_cluster_from_an_older_disk_asks_for_the_list(&mut self) {
@@ -348,6 +358,8 @@ impl ErasureTrial {
             officer.load_erasure_list(wire::LoadErasureListRequest { list }).await.unwrap()
         };
 
+        let list = fs::read(self.clinic.path("editada.txt")).unwrap().into();
+        assert!(officer.load_erasure_list(wire::LoadErasureListRequest { list }).await.is_err());
         let forged = load("falsa.txt").await;
         assert_eq!((forged.verified, forged.patients as usize), (false, ERASED));
         assert_eq!(refusal_code(read_name(&software, self.others[0]).await), 1212);

@@ -28,7 +28,6 @@ use plantao_node_rules::security::privacy::{
 use plantao_node_rules::{Actor, ClusterTime, Command, KeyId, PatientId, View, rows};
 use plantao_node_store::crypto::FrameKind;
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
-use plantao_text::Phrase;
 use std::collections::BTreeMap;
 
 /// Limit on the patients that are scanned for one page of expired people. The scan takes a second or two.
@@ -180,17 +179,14 @@ impl Privacy<'_> {
     /// Loads an erasure list file in parts. Loading it again changes nothing. An empty file states that no newer list exists.
     ///
     /// # Errors
-    /// The file is not an erasure list of this cluster; or as `Calls::write`.
+    /// The file is not an intact erasure list of this cluster; or as `Calls::write`.
     pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<ErasureListLoadResult> {
         let actor = self.authorize_privacy(actor, Action::Restore).await?;
         let mut loaded = ErasureListLoadResult::default();
         let mut lines = Vec::new();
         if !file.is_empty() {
-            let invalid = |why| Error::Invalid { field: "list", why };
-            let list = ErasureList::parse(file).ok_or(invalid(Phrase("request-file-not-complete-erasure-list")))?;
-            if list.cluster_id.as_bytes() != self.keyring().cluster().as_bytes() {
-                return Err(invalid(Phrase("request-read-foreign-erasure-list")));
-            }
+            let list = ErasureList::read(file, self.keyring().cluster().as_bytes())
+                .map_err(|why| Error::Invalid { field: "list", why })?;
             (loaded.is_verified, loaded.until_ms) =
                 (list.is_signed_by(&self.signing_keys()?.signer().public_key()), list.until_ms);
             let state = self.state().clone();

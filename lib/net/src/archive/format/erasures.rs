@@ -15,6 +15,7 @@ use crate::id::Id;
 use crate::time::{format_rfc3339, parse_rfc3339};
 use data_encoding::HEXLOWER;
 use plantao_formats::text_file;
+use plantao_text::Phrase;
 
 const FIRST_LINE: &str = "# plantao erasures 1";
 
@@ -76,6 +77,24 @@ impl ErasureList {
         key.verifies(self.signed_text().as_bytes(), &self.signature)
     }
 
+    /// Reads a file that a person has supplied as the erasure list of `cluster`.
+    ///
+    /// The key that the list names must have signed it. A changed list may lack a patient, so it cannot serve even to hide
+    /// patients. The caller decides whether to trust that key.
+    ///
+    /// # Errors
+    /// The file is incomplete, was changed after it was signed, or belongs to another cluster.
+    pub fn read(bytes: &[u8], cluster: &[u8; 16]) -> Result<Self, Phrase> {
+        let list = Self::parse(bytes).ok_or(Phrase("request-read-no-erasure-list"))?;
+        if !list.is_signed_by(&list.cluster_key) {
+            return Err(Phrase("request-read-damaged-erasure-list"));
+        }
+        if list.cluster_id.as_bytes() != cluster {
+            return Err(Phrase("request-read-foreign-erasure-list"));
+        }
+        Ok(list)
+    }
+
     /// Parses the file, even if a mail program or an editor changed its encoding or line ends. Does not verify the signature.
     pub fn parse(bytes: &[u8]) -> Option<Self> {
         let text = text_file::decode_unicode(bytes)?;
@@ -110,10 +129,14 @@ mod tests {
         for saved in
             [text.clone().into_bytes(), format!("\u{feff}{}\r\n", text.replace('\n', "\r\n")).into_bytes(), utf16]
         {
-            assert!(ErasureList::parse(&saved).unwrap().is_signed_by(&cluster_key));
+            assert!(ErasureList::read(&saved, &[3; 16]).unwrap().is_signed_by(&cluster_key));
         }
         let shorter = text.replace(&list.keys[0].line(), "");
-        assert!(!ErasureList::parse(shorter.as_bytes()).unwrap().is_signed_by(&cluster_key));
+        for edited in [shorter, text.replace(" 0101", " 0111")] {
+            let refusal = ErasureList::read(edited.as_bytes(), &[3; 16]).unwrap_err();
+            assert_eq!(refusal.0, "request-read-damaged-erasure-list");
+        }
+        assert_eq!(ErasureList::read(text.as_bytes(), &[4; 16]).unwrap_err().0, "request-read-foreign-erasure-list");
         assert_eq!(ErasureList::parse(list.signed_text().as_bytes()), None, "a list that was cut off");
     }
 }

@@ -31,12 +31,9 @@ impl ErasureLists {
     /// Adds an erasure list from a file, and returns whether `key` has signed it.
     ///
     /// # Errors
-    /// The file is not an erasure list of this cluster.
+    /// The file is not an intact erasure list of this cluster.
     pub fn add_list_file(&mut self, file: &[u8], cluster: ClusterId, key: &PublicKey) -> Result<bool, ReadError> {
-        let list = ErasureList::parse(file).ok_or(ReadError::NoErasureList)?;
-        if list.cluster_id.as_bytes() != cluster.as_bytes() {
-            return Err(ReadError::ForeignErasureList);
-        }
+        let list = ErasureList::read(file, cluster.as_bytes()).map_err(ReadError::BadErasureList)?;
         let is_verified = list.is_signed_by(key);
         if is_verified {
             self.add_verified_list(&list.keys, list.until_ms)

@@ -97,12 +97,9 @@ pub enum ReadError {
     /// The rows predate a key rotation, and no key set is intact.
     #[error("{}", text!("request-read-no-keys", value = _0.join("\n  ")))]
     NoKeys(Vec<String>),
-    /// A file given with `--erasures` is not an erasure list.
-    #[error("{}", Phrase("request-read-no-erasure-list"))]
-    NoErasureList,
-    /// The erasure list belongs to another cluster.
-    #[error("{}", Phrase("request-read-foreign-erasure-list"))]
-    ForeignErasureList,
+    /// A file given with `--erasures` is not an intact erasure list of this cluster.
+    #[error("{0}")]
+    BadErasureList(Phrase),
     /// Replaying the log with this program's rules does not produce the rows that the node had.
     #[error("{}", text!("request-read-diverged", index))]
     Diverged {

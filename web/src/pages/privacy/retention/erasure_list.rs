@@ -98,7 +98,7 @@ async fn load_uploaded_list(req: &mut StaffRequest, unread: UnreadBody) -> Resul
 
 fn invalid_list_problem() -> Problem {
     let fix = "Nada foi alterado. Escolha o anexo do e-mail, ou o arquivo baixado desta página, sem editá-lo.";
-    Problem::refused("Este arquivo não é uma lista de eliminações desta rede.", fix)
+    Problem::refused("Este arquivo não é uma lista de eliminações desta rede, ou está danificado.", fix)
 }
 
 fn registrations(loaded: &LoadErasureListResponse) -> String {

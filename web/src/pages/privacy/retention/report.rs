@@ -102,7 +102,7 @@ fn advice(req: &StaffRequest, place: &v1::ErasurePlace) -> String {
         _ if !place.in_use => "Peça à TI que destrua esta cópia e declare a destruição, ou que declare o furto.",
         (_, PlaceKind::Node) => "Ele se limpa sozinho quando está ligado e conectado. Se passar de 24 horas, avise a TI.",
         (_, PlaceKind::Disk) if place.updated_ms != 0 => "Ele já foi atualizado, mas guarda cada arquivo por 30 dias. Depois disso, a TI o limpa com plantao backup attach.",
-        (_, PlaceKind::Disk) => "Faça um backup neste disco agora. Depois de 31 dias, peça à TI que o atualize com plantao backup attach: só conectar o disco não apaga nada.",
+        (_, PlaceKind::Disk) => "Faça um backup neste disco agora, e outro depois de 31 dias.",
         _ => "Os backups automáticos o limpam cerca de 31 dias depois da eliminação. Se passar disso, avise a TI.",
     }
     .to_owned()
