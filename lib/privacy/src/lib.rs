@@ -10,11 +10,14 @@ use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-/// Returns all patients that an incident affects, sorted by name. Each patient counts as an audited read.
+/// Returns all patients that an incident affects, sorted by name, and the gaps of that list. Each patient counts as an audited read.
 ///
 /// # Errors
 /// The errors of any read.
-pub async fn list_affected_patients(cluster: &Cluster, number: u32) -> Result<Vec<v1::AffectedPatient>, Error> {
+pub async fn list_affected_patients(
+    cluster: &Cluster,
+    number: u32,
+) -> Result<(Vec<v1::AffectedPatient>, Vec<v1::Gap>), Error> {
     let cluster = cluster.with_scan_timeouts();
     let mut patients = Vec::new();
     let mut page_token = Bytes::new();
@@ -25,7 +28,7 @@ pub async fn list_affected_patients(cluster: &Cluster, number: u32) -> Result<Ve
         page_token = page.next_page_token;
         if page_token.is_empty() {
             spreadsheets::sort_by_name(&mut patients);
-            return Ok(patients);
+            return Ok((patients, page.gaps));
         }
     }
     Err(Error::Protocol(Phrase("client-list-no-end").local()))

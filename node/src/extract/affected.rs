@@ -4,16 +4,18 @@
 use super::{convert, identities};
 use crate::archive::arguments::{display_time_zone, parse_time_ms};
 use crate::common::console::write_line;
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use jiff::Timestamp;
 use plantao_node_base::clock::{Clock as _, SystemClock};
+use plantao_node_clinic::audit::dropped::stretches_in_scope;
 use plantao_node_clinic::pipeline::{DemographicsContent, Error};
 use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_clinic::privacy::dpo::age_on;
+use plantao_node_ops::backup::archive::ArchiveSources;
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::security::dpo;
 use plantao_node_rules::security::dpo::AffectedScope;
-use plantao_node_rules::{ClusterTime, Interval, PatientId, rows};
+use plantao_node_rules::{ClusterTime, Interval, PatientId, View, rows};
 use plantao_privacy::spreadsheets;
 use plantao_text::{Phrase, text};
 use std::io::Write as _;
@@ -50,6 +52,28 @@ fn parse_end_time(text: &str) -> Result<ClusterTime, String> {
     }
     let last_second = parse_time(&format!("{text} 23:59:59"))?;
     Ok(ClusterTime::saturating_from_millis(last_second.millis() + 1_000))
+}
+
+/// Fails if a restore dropped a part of the period that another timeline of `sources` has. One run cannot read them all, because
+/// each timeline may need another recovery key.
+pub(super) fn refuse_several_timelines(
+    view: &dyn View,
+    arguments: &AffectedArguments,
+    sources: &ArchiveSources,
+) -> Result<()> {
+    let start = arguments.since.unwrap_or_default();
+    let end = arguments.until.unwrap_or_else(|| SystemClock.now());
+    // Only the period matters here. The identities may be known to the other timelines alone.
+    let scope = AffectedScope::Actors { ids: Vec::new(), period: Interval { start, end } };
+    let mut others = sources.timelines_with_other_entries();
+    others.retain(|one| one.last_change_ms() >= start.millis() && one.began_ms().is_none_or(|ms| ms < end.millis()));
+    let flags = others.iter().copied().chain([sources.timeline()]).map(|one| format!("--history {}", one.id));
+    let flags = Vec::from_iter(flags).join(", ");
+    ensure!(
+        others.is_empty() || stretches_in_scope(view, &scope)?.is_empty(),
+        text!("server-period-in-several-timelines", flags)
+    );
+    Ok(())
 }
 
 /// Writes the table of affected patients. `known_until` is the time of the last change that the source has.
@@ -96,6 +120,10 @@ pub(super) fn write_affected_table(
     write_line(text!("server-affected-patients-written", count = patients.len(), path))?;
     write_line(text!("server-minors-aged-60-or-more", minors, elderly, without_age))?;
     write_line(text!("server-copy-holds-what-happened-up", disk_date))?;
+    for stretch in stretches_in_scope(plain.view(), &scope)? {
+        let [since, until] = [stretch.since, stretch.until].map(convert::format_time);
+        write_line(text!("server-warning-trail-dropped", since, until))?;
+    }
     if end > known_until {
         write_line(Phrase("server-warning-period-ends-after-copy"))?;
     }

@@ -95,6 +95,9 @@ impl ExtractArguments {
         let (changes, hidden) = privacy::hide_listed_patients(&state, &sources.erasures().doubted, replayed.time)?;
         state.write(changes);
         let lacks = BackupCopyLosses::collect(&sources, &replayed, &ChunkScan::default())?;
+        if self.affected.is_wanted && self.archive.timeline.is_none() {
+            affected::refuse_several_timelines(&state, &self.affected, &sources)?;
+        }
         let chunks = |id| Ok(sources.read_chunk(id)?.map(Vec::from));
         // After a loss, the rows are known to be whole only up to their last change.
         let whole_ms =

@@ -2,6 +2,7 @@
 
 use super::{BackupFixture, ChildProcess, RECORD_TEXT, START};
 use crate::clinic::undo::{amend, cancel, cluster_time_now, list_bookings, read_record};
+use crate::privacy::People;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LINEARIZABLE;
 use plantao_net::archive::{ArchiveHead, ArchiveLocation, ArchiveSigner, ArchiveWritePermit, Catalog, SeriesListing};
@@ -10,7 +11,8 @@ use plantao_node_local::local_cluster::NodeSpec;
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_proto::public::v1 as wire;
 use plantao_test_harness::clinic::gallery;
-use plantao_test_harness::clinic::world::PEOPLE;
+use plantao_test_harness::clinic::world::{PEOPLE, random_id};
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::manual::{parse_commands, sections_under};
 use plantao_test_harness::wait::until;
 use std::process::Stdio;
@@ -163,7 +165,51 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
     let list = clinic.run_json(0, "plantao todo");
     let lost = list["items"].as_array().unwrap().iter().filter(|it| it["id"].as_str().unwrap().starts_with("removed-"));
     assert_eq!(lost.count(), 2, "both former units had the root key: {list}");
+    dropped_accesses_are_reported_and_extracted(clinic, &at).await;
     clinic.add_records(20).await;
+}
+
+/// The attacker worked after `at`, so only the former timeline on the disk has those accesses.
+async fn dropped_accesses_are_reported_and_extracted(clinic: &BackupFixture, at: &str) {
+    let auditor = clinic.world.cluster.client("rede/auditor/fiscal", &["centro"]);
+    let is_dropped = |gap: &wire::Gap| gap.kind() == wire::GapKind::DroppedTrail;
+    let (read, patient_id) = (Some(LINEARIZABLE), clinic.world.patients[0].to_wire());
+    let request =
+        wire::ListEntriesRequest { read, patient_id: patient_id.clone(), page_size: 500, ..Default::default() };
+    let gaps = auditor.list_entries(request).await.unwrap().gaps;
+    let stretch = gaps.into_iter().find(is_dropped).expect("the restore dropped a stretch");
+    for (since_ms, is_incomplete) in [(0, true), (stretch.until_ms, false)] {
+        let request = wire::ListAccessesRequest { read, patient_id: patient_id.clone(), since_ms, after_sequence: 0 };
+        let gaps = auditor.list_accesses(request).await.unwrap().gaps;
+        assert_eq!(gaps.iter().any(is_dropped), is_incomplete, "{gaps:?}");
+    }
+
+    let officer = People::create_in(&clinic.world).await.officer().await;
+    let id = || random_id().to_wire();
+    let request = wire::OpenIncidentRequest { id: id(), title: "Invasão".into(), ..Default::default() };
+    let number = officer.open_incident(request).await.unwrap().version;
+    for (to_ms, expected) in [(stretch.since_ms, vec![]), (stretch.until_ms, vec![stretch.clone()])] {
+        let from_ms = stretch.since_ms - 1_000;
+        let scope = wire::IncidentScope { actor_ids: vec![id()], from_ms, to_ms, ..Default::default() };
+        let step = Some(wire::incident_entry::Step::Scope(scope));
+        let entry = Some(wire::IncidentEntry { step, ..Default::default() });
+        let request = wire::AddIncidentEntryRequest { header: None, id: id(), number, entry };
+        officer.with_scan_timeouts().add_incident_entry(request).await.unwrap();
+        let file = officer.get_incident(wire::GetIncidentRequest { read, number }).await.unwrap();
+        assert_eq!(file.incident.unwrap().gaps, expected);
+        assert_eq!(plantao_privacy::list_affected_patients(&officer, number).await.unwrap().1, expected);
+    }
+
+    clinic.flush_archives().await;
+    let extract = format!(
+        "plantaod extract --from disco --from centro/data --recovery-file papel.txt --affected \
+         --identity rede/integration/invasor --since {at} --out afetados"
+    );
+    let refusal = output_text(&clinic.run_expecting(1, &extract));
+    let ids = Vec::from_iter(refusal.split("--history ").skip(1).filter_map(|rest| rest.split([',', '\n']).next()));
+    assert_eq!(ids.len(), 2, "{refusal}");
+    clinic.assert_prints(0, &format!("{extract} --history {}", ids[0]), "affected patients written");
+    assert!(std::fs::read_to_string(clinic.path("afetados/afetados.csv")).unwrap().lines().count() > 1);
 }
 
 pub(crate) async fn restore_runbooks_work_without_the_old_ca(clinic: &mut BackupFixture) {

@@ -277,7 +277,7 @@ async fn affected_csv_from_node(officer: &Cluster, number: u32, scope: wire::Inc
         Some(wire::IncidentEntry { step: Some(wire::incident_entry::Step::Scope(scope)), ..Default::default() });
     let request = wire::AddIncidentEntryRequest { header: None, id: random_id().to_wire(), number, entry };
     officer.with_scan_timeouts().add_incident_entry(request).await.unwrap();
-    spreadsheets::affected_patients_csv(&list_affected_patients(officer, number).await.unwrap())
+    spreadsheets::affected_patients_csv(&list_affected_patients(officer, number).await.unwrap().0)
 }
 
 #[tokio::test(flavor = "multi_thread")]

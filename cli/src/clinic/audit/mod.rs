@@ -5,6 +5,7 @@ mod who;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::output::{Cell, Format, Report, Table, Tone};
+use crate::session::gaps::warn_of_data_gaps;
 use crate::session::names::Names;
 use crate::session::options::choice_parser;
 use crate::session::{Session, ids};
@@ -96,11 +97,13 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
             };
             let limit = usize::try_from(args.limit).unwrap_or(usize::MAX);
             let mut entries = Vec::new();
+            let mut gaps = Vec::new();
             let mut as_of = None;
             loop {
                 let response = cluster.audit_entries(request.clone()).await?;
                 as_of = as_of.or(response.as_of);
                 entries.extend(response.entries);
+                gaps.extend(response.gaps);
                 // The audit trail ends with a page that does not advance the sequence number.
                 if entries.len() >= limit || response.next_sequence <= request.from_sequence {
                     break;
@@ -108,6 +111,7 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
                 request.from_sequence = response.next_sequence;
             }
             entries.truncate(limit);
+            warn_of_data_gaps(session, &gaps);
             let patients = entries.iter().filter(|_| session.out.format == Format::Wide).map(|one| &*one.patient_id);
             let names = Names::load(session, &cluster, patients).await;
             session.print_list(&list_view(session.out.lang, &session.zone, as_of.as_ref(), &entries, &names))

@@ -10,6 +10,7 @@ use crate::failure::{Failure, Result};
 use crate::output::files::{PrivateOutputFile, write_failure};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
+use crate::session::gaps::warn_of_data_gaps;
 use crate::session::options::{WriteOptions, choice_parser};
 use crate::{input, time};
 use clap::{Args, Subcommand, ValueEnum};
@@ -175,11 +176,16 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
     let (action, entry, step) = match command {
         IncidentCommand::List => {
             let (at, incidents) = cluster.incidents().await?;
+            let mut gaps = Vec::from_iter(incidents.iter().flat_map(|incident| incident.gaps.iter().cloned()));
+            gaps.sort_by_key(|gap| gap.until_ms);
+            gaps.dedup();
+            warn_of_data_gaps(session, &gaps);
             return session.print_list(&view::list_report(&session.formatter(), at.as_ref(), &incidents));
         }
         IncidentCommand::Open(args) => return open_incident(args, cluster, session).await,
         IncidentCommand::Show { number, out } => {
             let file = fetch_incident(number, cluster).await?;
+            warn_of_incident_gaps(session, &file);
             let known_actors = actors::list_actors(cluster).await?;
             let files = SignedFiles::write(out.as_deref(), &format!("incident-{number}"), file.report.as_ref())?;
             let lost = theft::fetch_lost_server_locks(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
@@ -191,6 +197,7 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
         }
         IncidentCommand::Draft { number, recipient, out } => {
             let file = fetch_incident(number, cluster).await?;
+            warn_of_incident_gaps(session, &file);
             return output_draft_notices(number, recipient, out.as_deref(), &file, session);
         }
         IncidentCommand::Note { entry, phase } => ("incident.note", entry, Step::Phase(phase.into())),
@@ -218,6 +225,12 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
 
 async fn fetch_incident(number: u32, cluster: &ClusterCalls) -> Result<v1::GetIncidentResponse> {
     Ok(cluster.client().get_incident(v1::GetIncidentRequest { read: cluster.read(), number }).await?)
+}
+
+fn warn_of_incident_gaps(session: &Session, file: &v1::GetIncidentResponse) {
+    if let Some(incident) = &file.incident {
+        warn_of_data_gaps(session, &incident.gaps);
+    }
 }
 
 async fn open_incident(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
@@ -272,6 +285,7 @@ async fn print_change_report(
         && let Ok(file) = fetch_incident(number, &cluster.with_fresh_reads()).await
         && let Some(incident) = &file.incident
     {
+        warn_of_data_gaps(session, &incident.gaps);
         next.extend(view::affected_count_line(lang, incident).into_iter().chain(view::next_steps(lang, &file)));
     }
     PrivacyWriteResult { action, number: Some(number), changed }.print(session, next)
@@ -298,7 +312,8 @@ impl ScopeArgs {
 async fn output_affected(number: u32, to: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit> {
     let file = to.map(PrivateOutputFile::create).transpose()?;
     let lang = session.out.lang;
-    let patients = list_affected_patients(cluster.with_timeout().client(), number).await?;
+    let (patients, gaps) = list_affected_patients(cluster.with_timeout().client(), number).await?;
+    warn_of_data_gaps(session, &gaps);
     let Some(file) = file else { return session.print_list(&view::affected_patients_report(lang, &patients)) };
     let name = file.write_and_persist(spreadsheets::affected_patients_csv(&patients).as_bytes())?;
     session.print_list(&spreadsheet_report(lang, &name, patients.len(), say!(lang, "privacy-sheet-has-contacts")))

@@ -17,6 +17,9 @@ pub fn gap_sentences(lang: Lang, gaps: &[Gap], format_time: &dyn Fn(i64) -> Stri
         GapKind::Unindexed => say!(lang, "gap-unindexed"),
         GapKind::OwnUnit => say!(lang, "gap-own-unit", unit = gap.unit_name),
         GapKind::Separated => say!(lang, "gap-separated", since = format_time(gap.since_ms)),
+        GapKind::DroppedTrail => {
+            say!(lang, "gap-dropped-trail", since = format_time(gap.since_ms), until = format_time(gap.until_ms))
+        }
         GapKind::Unspecified => say!(lang, "gap-unknown"),
     };
     gaps.iter().map(sentence).collect()

@@ -1,6 +1,7 @@
 //! Lists by name the people who read or changed one patient's data.
 
 use super::Audit;
+use super::dropped::{DroppedStretch, stretches_after};
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::ResponseGap;
 use crate::pipeline::content::former_names::former_name_at;
@@ -51,10 +52,11 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) fn gaps_in_access_list(&self, actor: &Actor, patient: PatientId) -> Result<Vec<ResponseGap>> {
+    pub(crate) fn gaps_in_access_list(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<ResponseGap>> {
         let actor = self.actor_permitted_to(actor, Module::Audit, Action::Read)?;
         let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
-        if let Some(unit) = self.unit_filter(&actor, &rows::merged_registrations(self.view(), patient)?)? {
+        gaps.extend(stretches_after(self.view(), query.since)?.into_iter().map(DroppedStretch::gap));
+        if let Some(unit) = self.unit_filter(&actor, &rows::merged_registrations(self.view(), query.patient)?)? {
             gaps.push(ResponseGap::OwnUnit { unit, name: self.unit_name(unit)? });
         }
         Ok(gaps)

@@ -2,6 +2,7 @@
 
 pub mod accesses;
 pub mod convert;
+pub mod dropped;
 mod service;
 pub(super) mod trail;
 pub mod unit_changes;

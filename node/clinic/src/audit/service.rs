@@ -1,9 +1,12 @@
 //! The public service that lists and verifies the audit trail.
 
 use super::accesses::{AccessQuery, PAGE_MAX};
+use super::dropped::{DroppedStretch, stretches_after};
 use super::{Audit, convert};
 use crate::audit::trail::AuditFilter;
 use crate::grpc::{PublicServices, caller_of, convert as common};
+use crate::pipeline::Error;
+use plantao_node_rules::ClusterTime;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use plantao_proto::rpc::public::{Reply, call};
@@ -20,10 +23,14 @@ impl rpc::public::AuditService for PublicServices {
             unit: common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t))?,
         };
         let page = Audit::new(&self.requests).read_audit_page(&actor, filter, message.from_sequence, size).await?;
+        let passed = message.from_sequence..if page.next_sequence == 0 { u64::MAX } else { page.next_sequence };
+        let mut dropped = stretches_after(self.requests.view(), ClusterTime::default()).map_err(Error::from)?;
+        dropped.retain(|stretch| passed.contains(&stretch.next_sequence));
         Ok(v1::ListEntriesResponse {
             as_of,
             entries: page.entries.iter().map(convert::entry_to_wire).collect(),
             next_sequence: page.next_sequence,
+            gaps: common::gaps_to_wire(dropped.into_iter().map(DroppedStretch::gap).collect()),
         })
     }
 
@@ -49,7 +56,7 @@ impl rpc::public::AuditService for PublicServices {
             as_of,
             more: found.len() == PAGE_MAX,
             accesses: found.into_iter().map(convert::access_to_wire).collect(),
-            gaps: common::gaps_to_wire(Audit::new(&self.requests).gaps_in_access_list(&actor, patient)?),
+            gaps: common::gaps_to_wire(Audit::new(&self.requests).gaps_in_access_list(&actor, question)?),
         })
     }
 }

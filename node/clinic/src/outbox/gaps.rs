@@ -49,6 +49,10 @@ pub enum ResponseGap {
     /// The main registrations of probable duplicates. No response names them without a check of the reader's permission.
     Duplicates(Vec<PatientId>),
     Unindexed,
+    DroppedTrail {
+        since: ClusterTime,
+        until: ClusterTime,
+    },
 }
 
 impl OutboxRequests<'_> {

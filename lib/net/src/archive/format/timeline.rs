@@ -220,6 +220,13 @@ impl Timelines {
         self.all.iter().filter(|one| one.id != chosen.id && !chosen.continues(one)).collect()
     }
 
+    /// Returns the timelines with entries that `chosen` lacks. These include an ancestor that was restored to an earlier time.
+    pub fn with_entries_outside(&self, chosen: &Timeline) -> Vec<&Timeline> {
+        let has_more =
+            |one: &Timeline| chosen.fork_point_from(one).is_none_or(|fork| Some(one.last_index()) > fork.index);
+        self.all.iter().filter(|one| one.id != chosen.id && has_more(one)).collect()
+    }
+
     /// Returns `chosen` and then its ancestors, each with its periods. An ancestor's periods end where its child began.
     pub fn ancestry<'a>(&'a self, chosen: &'a Timeline) -> Vec<(&'a Timeline, Vec<RestorablePeriod>)> {
         let mut ancestry = vec![(chosen, chosen.periods())];

@@ -14,6 +14,9 @@ pub fn gaps_to_wire(gaps: Vec<ResponseGap>) -> Vec<v1::Gap> {
         ResponseGap::Undelivered { unit, name } => of_unit(v1::GapKind::Undelivered, unit, name),
         ResponseGap::CutOff { since } => v1::Gap { since_ms: since.millis(), ..plain(v1::GapKind::CutOff) },
         ResponseGap::Separated { since } => v1::Gap { since_ms: since.millis(), ..plain(v1::GapKind::Separated) },
+        ResponseGap::DroppedTrail { since, until } => {
+            v1::Gap { since_ms: since.millis(), until_ms: until.millis(), ..plain(v1::GapKind::DroppedTrail) }
+        }
         ResponseGap::HeldImport => plain(v1::GapKind::HeldImport),
         ResponseGap::AwaitsClinician => plain(v1::GapKind::AwaitsClinician),
         ResponseGap::Pending => plain(v1::GapKind::Pending),

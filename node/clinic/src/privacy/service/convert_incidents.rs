@@ -2,6 +2,7 @@
 
 use super::convert_duties::{actor_name, decrypt_text, page_of_rows, parse_recent_time, parse_time_or_now};
 use super::{Call, Services, convert_letters, convert_theft};
+use crate::audit::dropped::{DroppedStretch, stretches_in_scope};
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, actor_id, id_to_wire, invalid, matter_id, parse_optional, patient_id};
 use crate::grpc::validate::check_single_line_text;
@@ -25,6 +26,8 @@ use std::time::Duration;
 
 const COUNT_IN_DOUBT: &str =
     "[PREENCHER: uma unidade está sem contato, e o número de titulares ainda pode aumentar]\n\n";
+const TRAIL_DROPPED: &str = "[PREENCHER: uma restauração ou recuperação descartou parte da auditoria, e o número de titulares \
+                             pode ser maior; confira com plantaod extract --affected]\n\n";
 
 const TITLE_CHARS_MAX: usize = 200;
 const TEXT_CHARS_MAX: usize = 4_000;
@@ -197,11 +200,13 @@ pub(super) async fn get_incident(call: Call<'_, v1::GetIncidentRequest>) -> ApiR
     let mut report = convert_letters::report_json(services, &row, &incident, &entries)?;
     report["door"] = theft.as_ref().map(convert_theft::gateway_json).into();
     let missing = convert_letters::undocumented_phases(&incident, &entries);
+    let in_doubt = if gaps.is_empty() { "" } else { COUNT_IN_DOUBT };
+    let dropped = if incident.gaps.is_empty() { "" } else { TRAIL_DROPPED };
     Ok(v1::GetIncidentResponse {
         as_of: None,
         report: services.sign_report("signed_incident", report)?,
         theft,
-        authority_draft: [if gaps.is_empty() { "" } else { COUNT_IN_DOUBT }, &facts.regulator_draft()].concat(),
+        authority_draft: [in_doubt, dropped, &facts.regulator_draft()].concat(),
         patients_draft: facts.patients_draft(),
         declaration_draft: convert_letters::notice_declaration_text(services, &facts, &incident, &entries),
         missing: missing.into_iter().map(Into::into).collect(),
@@ -234,7 +239,13 @@ fn incident_to_wire(services: &Services, row: &IncidentRow) -> ApiResult<v1::Inc
         affected,
         can_close: row.can_close(),
         alert: row.opening.alert.unwrap_or(0),
+        gaps: row.scope.as_ref().map(|(scope, _)| gaps_of_scope(services, scope)).transpose()?.unwrap_or_default(),
     })
+}
+
+fn gaps_of_scope(services: &Services, scope: &AffectedScope) -> ApiResult<Vec<v1::Gap>> {
+    let dropped = stretches_in_scope(services.requests().view(), scope)?;
+    Ok(convert::gaps_to_wire(dropped.into_iter().map(DroppedStretch::gap).collect()))
 }
 
 fn entry_to_wire(services: &Services, row: &IncidentEntryRow) -> ApiResult<v1::IncidentEntry> {
@@ -278,6 +289,7 @@ pub(super) async fn list_affected(call: Call<'_, v1::ListAffectedRequest>) -> Ap
         return invalid("number", Phrase("service-incident-no-scope"));
     };
     let after = parse_optional(&request.page_token, |token| patient_id("page_token", token))?;
+    let gaps = gaps_of_scope(services, &scope)?;
     let _one = services.scans.acquire().await;
     let (page, has_more) = services.privacy().read_affected_patients(&actor, scope, after).await?;
     let next_page_token = page.last().filter(|_| has_more).map(|(id, _)| id_to_wire(id.as_bytes())).unwrap_or_default();
@@ -289,5 +301,5 @@ pub(super) async fn list_affected(call: Call<'_, v1::ListAffectedRequest>) -> Ap
         phones: who.phones,
         email: who.email,
     });
-    Ok(v1::ListAffectedResponse { as_of: None, patients: patients.collect(), next_page_token })
+    Ok(v1::ListAffectedResponse { as_of: None, patients: patients.collect(), next_page_token, gaps })
 }

@@ -194,6 +194,11 @@ impl ArchiveSources {
         self.timelines.not_continued_by(&self.chosen)
     }
 
+    /// See [`Timelines::with_entries_outside`].
+    pub fn timelines_with_other_entries(&self) -> Vec<&Timeline> {
+        self.timelines.with_entries_outside(&self.chosen)
+    }
+
     /// See [`Timelines::ancestors_end_ms`].
     pub fn ancestors_end_ms(&self) -> Option<i64> {
         self.timelines.ancestors_end_ms(&self.chosen)

@@ -12,6 +12,7 @@ use super::{
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem, deny_unless};
 use crate::common::time;
+use crate::session::gaps::describe_reported_gaps;
 use crate::session::staff_request::{OrShow as _, StaffRequest};
 use askama::Template;
 use data_encoding::BASE64;
@@ -82,7 +83,8 @@ pub(super) async fn download_affected_contacts(req: StaffRequest) -> PageResult 
         let number = req.http.fields.parsed("id")?;
         let _permit = export_permit(&req).await?;
         let client = req.client_for_all_units()?.with_scan_timeouts();
-        let patients = plantao_privacy::list_affected_patients(&client, number).await.map_err(privacy_problem)?;
+        // The incident's page shows the gaps above the link to this file.
+        let (patients, _) = plantao_privacy::list_affected_patients(&client, number).await.map_err(privacy_problem)?;
         Ok(csv_response(&req, &format!("afetados-{number}"), spreadsheets::affected_patients_csv(&patients)))
     };
     download.await.or_show(req, show).await
@@ -194,6 +196,10 @@ impl IncidentPage<'_> {
 
     fn scope_text(&self) -> Option<String> {
         Some(words::describe_scope(&self.req.zone, &self.actors, self.incident.scope.as_ref()?))
+    }
+
+    fn gap_warning(&self) -> Option<String> {
+        Some(describe_reported_gaps(self.req, &self.incident.gaps).join(" ")).filter(|sentences| !sentences.is_empty())
     }
 
     fn affected_counts(&self) -> [(&'static str, String); 4] {
