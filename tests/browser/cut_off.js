@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { audit, browser, choosePhotos, click, find, open, sees, signIn, submit } from "./chromium.js";
-import { Client, DAY, PASSWORD, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
+import { Client, DAY, PASSWORD, managersLink, origin, run, seats, software, until, within, world } from "./clinic.js";
 import { quickVisit } from "./quick_visit.js";
 
 /** @typedef {import("./chromium.js").Page} Page */
@@ -140,6 +140,9 @@ await sees(afar, "Agendado: Ana Prado");
 const waiting = (await second.innerText("#banner")).match(/\d+ alterações/)[0];
 process.kill(world.nodes.jardins, "SIGKILL");
 await sees(wall, "LIGUE PARA A TI");
+// The page that would have confirmed a save cannot open, so the status page tells the person to check.
+assert.match((await julia.get((await julia.get(`/prontuario?paciente=${caio}&salvo=1`)).location)).text, /Pode ter sido gravado/);
+assert.equal((await julia.get("/agenda")).location, "/");
 const command = ["netns", "exec", world.namespace, "plantaod", "run", "--config", resolve("../jardins/plantaod.toml")];
 const node = spawn("ip", command, { stdio: "ignore" });
 node.unref();
@@ -187,6 +190,8 @@ const moved = await julia.book(ana, seat, "08:00");
 const note = (await helena.get(`/prontuario?paciente=${caio}`)).text.match(/registro\?id=([\w-]+)/)[1];
 const consent = (await helena.get(`/termos?paciente=${caio}`)).text.match(/name="id" value="([\w-]+)"/)[1];
 const owningUnit = (await helena.get(`/termos?paciente=${caio}`)).text.match(/name="dona" value="([\w-]+)"/)[1];
+run("plantao room add jardins-laser --unit jardins --name 'Sala Laser'");
+const laser = software("room list --unit jardins").rooms.find(({ label }) => label === "jardins-laser").id;
 const leaving = await renata.invite("bruno", "Bruno Saraiva", "reception", "jardins");
 const manager = await open(`${here}/entrar`, DESKTOP);
 run(world.cut);
@@ -205,6 +210,8 @@ await addPhotograph(room, caio);
 await colleague.post(`/revogar?paciente=${caio}`, { id: consent, versao: 1, dona: owningUnit });
 await leaving.register("Otávio Brandão");
 run("plantao person end bruno --yes");
+await julia.book(ana, { ...seat, sala: laser }, "12:00");
+run("plantao room retire jardins-laser");
 
 // A manager signs in, ends an access here at once, and only reads the other unit.
 await submit(manager, "Entrar", { usuario: "renata", senha: PASSWORD, codigo: renata.recovery[1] });
@@ -238,6 +245,8 @@ assert.match((await colleague.get(`/prontuario?paciente=${caio}`)).text, /ainda 
 await decide(room, "Um registro de", "Vale o que foi feito aqui", "");
 await decide(room, "O cadastro de", "Manter o cadastro como está…", "Sim, manter o cadastro como está");
 await decide(room, "O agendamento de Ana Prado mudou", "Vale o que foi feito aqui", "");
+assert.doesNotMatch(await card(room, "saiu de uso").innerText(), /Registrar como foi feito aqui/);
+await decide(room, "saiu de uso", "Descartar…", "Sim, descartar");
 await decide(room, "13:00–13:30", "Fazer encaixe…", "Fazer encaixe", { encaixe: "já estava combinado" });
 await decide(room, "14:00–14:30", "Outro horário…", "Agendar", { hora: "18:00" });
 await helena.post(`/termos?paciente=${caio}`, Buffer.from(newConsent()), 303, { "content-type": "multipart/form-data; boundary=x" });

@@ -162,6 +162,49 @@ assert.match((await eduardo.get(`/prontuario?paciente=${main}`)).text, /Antes da
 assert.match((await eduardo.get(`/termos?paciente=${main}`)).text, /fusao\.pdf/);
 assert.equal(software(`image list --patient ${main}`).images.length, 1);
 
+// A merge that is undone leaves a note and a photograph with their own patient. An edit in the merged chart makes the page ask.
+const [wrong, right] = [await renata.register("Bartolomeu Pimenta"), await renata.register("Cleonice Brum")];
+for (const [id, time] of [[wrong, "15:00"], [right, "16:00"]]) await renata.book(id, seats("centro", [])[0], time, { dia: TODAY });
+const waitingWork = async () => [await page.inputValue("[name=texto]"), await page.locator(".tray li").count()];
+async function merge(acao) {
+  await renata.post("/juntar", { acao, id: wrong, outro: right });
+  await until(async () => (await eduardo.get(`/prontuario?paciente=${wrong}`)).text.includes(`data-duplicates="${right}"`) === (acao === "juntar"));
+}
+await visit(`/prontuario?paciente=${right}`);
+await fill(page, { texto: "Metotrexato" });
+await choosePhotos(page, "Antes", { "cleonice.jpg": before });
+await page.locator(".tray canvas").waitFor();
+for (const texto of ["", "Metotrexato 15 mg"]) {
+  await merge("juntar");
+  await visit(`/prontuario?paciente=${wrong}`);
+  await sees(page, "Você digitou isto e ainda não salvou");
+  await page.locator(".tray canvas").waitFor();
+  if (texto) await fill(page, { texto });
+  await merge("separar");
+  await visit(`/prontuario?paciente=${wrong}`);
+  for (const text of ["evolução", "foto"]) await sees(page, `1 ${text} não salva: Cleonice Brum`);
+  assert.deepEqual(await waitingWork(), ["", 0]);
+  await find(page, "1 evolução não salva").click();
+  await sees(page, "Você digitou isto e ainda não salvou");
+  await page.locator(".tray canvas").waitFor();
+  assert.deepEqual(await waitingWork(), [texto || "Metotrexato", 1]);
+}
+await submit(page, "Salvar");
+await sees(page, "o cadastro de Cleonice Brum");
+await submit(page, "Salvar");
+await sees(page, "Dados salvos");
+for (const id of [wrong, right]) assert.equal((await eduardo.get(`/prontuario?paciente=${id}`)).text.includes("Metotrexato"), id === right);
+await page.click(".tray button");
+await press(page, "Descartar");
+
+// An allergy whose confirmation was lost is in the chart, so it is no draft.
+await page.check("[name=tipo][value=alergia]", { force: true });
+await fill(page, { texto: "Iodo\nprurido" });
+await eduardo.post(`/prontuario?paciente=${right}`, { novo: await page.inputValue(".writing [name=novo]"), tipo: "alergia", texto: "Iodo\nprurido" });
+await visit(`/prontuario?paciente=${right}`);
+await until(async () => !(await page.evaluate("Object.keys(sessionStorage).join()")).includes("draft:"));
+assert.deepEqual(await waitingWork(), ["", 0]);
+
 // A registration in the agenda's panel returns after the lock, and still leads to its time.
 await visit("/agenda");
 await searchAt(page, "11:00", "Otávio");

@@ -2,11 +2,11 @@
 // otherwise it waits in the form until the person records one.
 
 import { held, hold, newName, release } from "./held.js";
-import { LAST, element, merged } from "./tab.js";
+import { LAST, element, involvedIds, recovered, registrations } from "./tab.js";
 import { ask } from "./unsaved.js";
 import { sendFile, showProblem, whileSending } from "./upload.js";
 
-/** @typedef {import("./held.js").Photo & {tile: HTMLElement, isHeld: boolean}} Waiting */
+/** @typedef {import("./held.js").Photo & {tile: HTMLElement, isHeld: boolean, wasQuestioned?: boolean}} Waiting */
 
 const WAITING_MAX = 60;
 const PREVIEW_PIXELS = 240;
@@ -166,6 +166,7 @@ async function send() {
       for (const [name, value] of photo.values) body.set(name, value);
       const answer = await sendFile(form, body, photo.file, saved + waiting.size > 1 ? ` ${tried.size} de ${saved + waiting.size}` : "");
       if (!answer.next) {
+        photo.wasQuestioned ||= answer.separated;
         problem ??= { ...answer, what: `${photo.file.name}: ${answer.what}` };
         continue;
       }
@@ -209,14 +210,19 @@ form.addEventListener("click", ({ target }) => {
 });
 form.addEventListener("submit", (event) => {
   event.preventDefault();
-  // Only this button saves a photograph that was taken before a separation.
-  if (!isSending) for (const photo of waiting) photo.values = [...new Map(photo.values).set("juntos", field("[name=juntos]").value)];
+  // Only this button saves a photograph that was taken before a separation, and only after the server has asked whose it is.
+  const questioned = [...waiting].filter(({ wasQuestioned }) => wasQuestioned && !isSending);
+  for (const photo of questioned) photo.values = [...new Map(photo.values).set("juntos", field("[name=juntos]").value)];
   send();
 });
 addEventListener("beforeunload", (event) => {
   if (form.isConnected && [...waiting].some(({ isHeld }) => !isHeld)) event.preventDefault();
 });
-merged.then(async () => {
-  (await held(`${patient}-termo`)).forEach(restoreTerm);
-  await proceed((await held(patient)).map((photo) => add(photo, true)));
+recovered.then(async () => {
+  const photos = [];
+  for (const id of registrations) {
+    (await held(`${id}-termo`)).forEach(restoreTerm);
+    photos.push(...(await held(id)));
+  }
+  await proceed(photos.map((photo) => add({ ...photo, values: [...new Map(photo.values).set("juntos", involvedIds(photo.values))] }, true)));
 });

@@ -420,7 +420,8 @@ async function sendDirectly(request, ask) {
 
 /** @param {Request} request @param {Ask} ask @returns {Promise<Response>} */
 async function giveUp(request, { method, isOurs, sendings }) {
-  const [isNavigation, mayBeDone] = [request.mode === "navigate", method !== "GET" && sendings > 0];
+  // If the page is waiting for a save, a GET follows that form's redirect, so the form has been served.
+  const [isNavigation, mayBeDone] = [request.mode === "navigate", method === "GET" || sendings > 0];
   await tell(isNavigation ? { refusal, outcome: mayBeDone ? "unknown" : "unsent", from: request.referrer } : { refusal });
   if (!isNavigation) return Response.error();
   // After 204, a tab keeps the page that it has.

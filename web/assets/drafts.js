@@ -4,7 +4,7 @@
 // form opens. Any other form gets it back only after an interruption, because a half-typed registration must not turn up in the
 // next patient's form.
 
-import { LAST, OWN, draftKey, element, forget, go, hasWorker, keep, load, merged, person } from "./tab.js";
+import { LAST, OWN, asMain, draftKey, element, forget, go, hasWorker, involvedIds, keep, listed, load, person, recovered } from "./tab.js";
 import { ask, showUnsaved } from "./unsaved.js";
 
 /** A navigation that begins this soon after a form was sent is the answer to that form. */
@@ -17,6 +17,8 @@ const PASSING = ["novo", "versao", "agora", "unidade"];
 const isPosted = document.querySelector("main[data-posted]") !== null;
 /** The form that the page before this one sent, if any. @type {{name: string, at: number, isRedirected?: boolean}} */
 const sent = JSON.parse(take("sent") ?? "{}");
+/** The forms that show the draft of a merged registration. @type {Map<HTMLFormElement, import("./tab.js").Item>} */
+const borrowed = new Map();
 
 /** @param {HTMLFormElement} form @param {string} selector */
 const fieldsOf = (form, selector) => [.../** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll(selector))];
@@ -42,20 +44,28 @@ function take(name) {
   return value;
 }
 
-/** @param {HTMLFormElement} form @returns {Promise<void>} */
-async function store(form) {
+/** Forgets the draft. The form's next text is for the page's own patient. @param {HTMLFormElement} form @returns {void} */
+function drop(form) {
+  forget(nameOf(form));
+  if (borrowed.delete(form)) form.dataset.draft = asMain(form.dataset.draft ?? "");
+}
+
+/** @param {HTMLFormElement} form @param {import("./tab.js").Item} [untouched] A draft that was only restored. @returns {Promise<void>} */
+async function store(form, untouched) {
   const name = nameOf(form);
   // A refused form comes back with the typed text as its default.
   const isRefused = isPosted && name === sent.name;
   const hasText = textsOf(form).some(({ value, defaultValue }) => value.trim() !== (isRefused ? "" : defaultValue.trim()));
   if (!hasText && (isLong(form) || !form.dataset.draft)) {
     form.querySelectorAll(".not-saved, .recovered").forEach((mark) => mark.remove());
-    return void forget(name);
+    return drop(form);
   }
-  const { kind = "text", patient = "", page = location.href } = form.dataset;
+  const { kind = "text", patient = "", page = patient ? asMain(location.href) : location.href } = form.dataset;
   const notice = isLong(form) ? { kind, patient, about: document.querySelector("#content h1")?.textContent?.trim() ?? "" } : undefined;
   sessionStorage.setItem(LAST, name);
-  const isKept = await keep(name, { address: page, notice, values: [...new FormData(form)].map(([key, value]) => [key, String(value)]) });
+  /** @type {[string, string][]} */
+  const values = [...new FormData(form)].map(([key, value]) => [key, String(value)]);
+  const isKept = await keep(name, untouched ?? { address: page, notice, ...borrowed.get(form), values });
   // It speaks of an earlier save.
   document.getElementById("saved")?.remove();
   if (!notice || (isKept && form.querySelector(".recovered"))) return;
@@ -66,13 +76,14 @@ async function store(form) {
 
 /**
  * With `data-draft`, hidden fields come back too: with its old id a form creates nothing twice, and with its old version it
- * overwrites nobody. Other forms may share their id with a neighbour that was sent meanwhile.
+ * overwrites nobody. Other forms may share their id with a neighbour that was sent meanwhile. The patient is always the page's.
  * @param {HTMLFormElement} form @param {import("./tab.js").Item} draft @returns {void}
  */
 function restore(form, { values }) {
-  for (const field of fieldsOf(form, `input:not(${form.dataset.draft ? "[name=unidade]" : "[type=hidden]"}), textarea, select`)) {
+  for (const field of fieldsOf(form, `input:not(${form.dataset.draft ? "[name=unidade], [name=paciente]" : "[type=hidden]"}), textarea, select`)) {
     const typed = values.filter(([name]) => name === field.name).map(([, value]) => value);
     if (field.type === "radio" || field.type === "checkbox") field.checked = typed.includes(field.value);
+    else if (field.name === "juntos") field.value = involvedIds(values);
     else if (typed.length > 0 && field.value !== typed[0]) {
       field.value = typed[0];
       field.closest("details")?.setAttribute("open", "");
@@ -82,6 +93,39 @@ function restore(form, { values }) {
   const discard = element("button", { type: "button", onclick }, "Descartar…");
   form.prepend(element("p", { className: "note warn recovered", role: "status" }, element("strong", {}, "Você digitou isto e ainda não salvou."), discard));
   form.firstElementChild?.scrollIntoView({ block: "nearest" });
+}
+
+/**
+ * A merged chart shows a duplicate's draft under the name that it has, so the draft is still the duplicate's after a separation.
+ * A second note waits until the first is saved.
+ * @param {HTMLFormElement} form @returns {Promise<void>}
+ */
+async function borrow(form) {
+  const own = nameOf(form);
+  if (!form.dataset.draft || (await load(own))) return;
+  for (const name of listed().filter((one) => asMain(one) === own)) {
+    const draft = await load(name);
+    // The person may have begun to type already.
+    if (!draft || sessionStorage.getItem(LAST) === own) continue;
+    borrowed.set(form, draft);
+    form.dataset.draft = name.slice(OWN.length);
+    return;
+  }
+}
+
+/**
+ * Whether the chart shows this very note, whose confirmation was lost.
+ * @param {HTMLFormElement} form @param {import("./tab.js").Item} draft @returns {boolean}
+ */
+function isInChart(form, { values }) {
+  const typed = new Map(values);
+  const record = document.querySelector(`.timeline a[href^="/registro?id=${CSS.escape(typed.get("novo") ?? "none")}"]`)?.closest("article");
+  const choice = fieldsOf(form, "[name=tipo]").find(({ value }) => value === typed.get("tipo"))?.closest("label");
+  if (!record || !choice) return false;
+  const wordsOf = (/** @type {string | null | undefined} */ text) => (text ?? "").trim().split(/\s+/).join(" ");
+  const [chosenKind, storedKind] = [choice, record.querySelector("h2")].map((part) => wordsOf(part?.textContent).toLowerCase());
+  const stored = [...record.querySelectorAll(":scope > :not(.heading, .aside)")].map((part) => /** @type {HTMLElement} */ (part).innerText);
+  return chosenKind.startsWith(storedKind) && wordsOf(stored.join(" ")) === wordsOf(typed.get("texto"));
 }
 
 /** The server confirms a form by redirecting to a page of the person. Any other answer keeps the draft. @returns {void} */
@@ -127,8 +171,9 @@ async function start(forms) {
   for (const form of forms) form.autocomplete = "off";
   if (isPosted && forms.some((form) => !form.hasAttribute("action"))) history.replaceState(null, "", location.href);
 
-  await merged;
+  await recovered;
   const [wasInterrupted, last] = [take(`interrupted:${person}`), take(LAST) ?? ""];
+  for (const form of forms) await borrow(form);
   const interrupted = wasInterrupted ? await load(last) : null;
   if (interrupted && !forms.some((form) => nameOf(form) === last) && wasInterrupted !== "returning") {
     sessionStorage.setItem(`interrupted:${person}`, "returning");
@@ -142,16 +187,17 @@ async function start(forms) {
     if (!draft || sessionStorage.getItem(LAST) === name) continue;
     // The answer to a form has the typed text already, and perhaps a newer id or version.
     if (isPosted && name === sent.name) await store(form);
+    else if (isInChart(form, draft)) drop(form);
     else if (isLong(form) || (interrupted && name === last)) {
       restore(form, draft);
-      await store(form);
+      await store(form, draft);
     } else forget(name);
   }
 }
 
 const forms = [...document.forms].filter(hasDraft);
 forgetIfSaved();
-showUnsaved(forms.map(nameOf));
+showUnsaved(() => forms.map(nameOf));
 if (draftKey) start(forms);
 else {
   // A page without a person is the lock or an error. Whoever was typing returns to their form afterwards.

@@ -4,7 +4,7 @@
 // that key.
 
 import { LEFT_MS_MAX, transact } from "./disk.js";
-import { OWN, forget, keep, listed, load, seal, toHex, unseal } from "./tab.js";
+import { OWN, asMain, forget, keep, listed, load, seal, toHex, unseal } from "./tab.js";
 
 /** @typedef {{name: string, file: File, values: [string, string][]}} Photo */
 
@@ -12,6 +12,8 @@ import { OWN, forget, keep, listed, load, seal, toHex, unseal } from "./tab.js";
 const BYTES_MAX = 64 * 2 ** 20;
 /** @type {[string, string]} */
 const PHOTOS = ["held", "photos"];
+/** A photograph keeps the page and the patient that it was taken for, also in a merged chart. @type {Map<string, import("./tab.js").Item>} */
+const restored = new Map();
 
 /** Its time and a random id, so the disk learns of no person or patient. @param {string} name @returns {string} */
 const rowOf = (name) => name.slice(name.lastIndexOf(":") + 1);
@@ -23,7 +25,7 @@ export const newName = (patient) => `${OWN}foto-${patient}:${Date.now()}_${crypt
 export async function hold({ name, file, values }, notice) {
   if (file.size > BYTES_MAX) return false;
   const key = toHex(crypto.getRandomValues(new Uint8Array(32)));
-  return keep(name, { address: location.href, values, notice, file: { name: file.name, key } }, async () => {
+  return keep(name, { address: asMain(location.href), notice, ...restored.get(name), values, file: { name: file.name, key } }, async () => {
     const sealed = await seal(key, await file.arrayBuffer());
     await transact(PHOTOS, (store) => store.put(sealed, rowOf(name)));
   });
@@ -39,8 +41,10 @@ export async function release(name) {
 export async function held(patient) {
   const photos = [];
   for (const name of listed().filter((one) => one.startsWith(`${OWN}foto-${patient}:`))) {
-    const { file, values = [] } = (await load(name)) ?? {};
-    if (!file) continue;
+    const item = await load(name);
+    if (!item?.file) continue;
+    const { file, values } = item;
+    restored.set(name, item);
     const bytes = await transact(PHOTOS, (store) => store.get(rowOf(name))).then((sealed) => unseal(file.key, sealed)).catch(() => "");
     photos.push({ name, values, file: new File([bytes], file.name) });
   }

@@ -186,17 +186,21 @@ addEventListener("beforeunload", (event) => {
   if (listed().length > 0 && Date.now() - movedAt > MOVING_MS) event.preventDefault();
 });
 
-/** A merge leaves only the main registration a chart, so that one takes over what waited for the others. @returns {Promise<void>} */
-async function followMerge() {
-  const { main = "", duplicates = "" } = /** @type {HTMLElement | null} */ (document.querySelector("[data-duplicates]"))?.dataset ?? {};
-  for (const duplicate of duplicates.split(" ").filter(Boolean)) {
-    for (const name of listed().filter((one) => one.startsWith(OWN) && one.includes(duplicate))) {
-      const [item, renamed] = [await load(name), name.replace(duplicate, main)];
-      // A second note waits until the first is saved.
-      if (!item || sessionStorage.getItem(renamed)) continue;
-      if (await keep(renamed, JSON.parse(JSON.stringify(item).replaceAll(duplicate, main)))) await forget(name);
-    }
-  }
+const { main = "", duplicates = "" } = /** @type {HTMLElement | null} */ (document.querySelector("[data-duplicates]"))?.dataset ?? {};
+/** The registrations that this page shows as one patient, the main one first. A merge can be undone, so it never moves an item. */
+export const registrations = [main, ...duplicates.split(" ")].filter(Boolean);
+
+/** Replaces the id of each merged registration with that of the main one. @param {string} text @returns {string} */
+export const asMain = (text) => registrations.reduce((result, id) => result.replaceAll(id, main), text);
+
+/**
+ * The field `juntos` of a restored item names each registration that the item may be about. The server asks which patient is
+ * meant if two of them have been separated.
+ * @param {[string, string][]} values @returns {string}
+ */
+export function involvedIds(values) {
+  const earlier = values.filter(([name]) => name === "paciente" || name === "juntos").flatMap(([, ids]) => ids.split(" "));
+  return [...new Set([...registrations, ...earlier])].filter(Boolean).join(" ");
 }
 
-export const merged = write(() => draftKey && Promise.race([recover(), pause(READING_MS)])).then(followMerge);
+export const recovered = write(() => draftKey && Promise.race([recover(), pause(READING_MS)]));

@@ -1,6 +1,6 @@
 // Lists a person's unsaved work above every page, and asks before they sign out or finish a visit without it.
 
-import { OWN, draftKey, element, forget, listed, load } from "./tab.js";
+import { OWN, asMain, draftKey, element, forget, listed, load } from "./tab.js";
 
 /** The items of one kind about one subject. @typedef {{kind: string, about: string, patient: string, address: string, names: string[]}} Group */
 
@@ -66,13 +66,13 @@ function row(group) {
 /** What this button would leave unsaved. `data-finishes` names the patient of a visit. @param {HTMLElement} button @returns {Group[]} */
 function leftBy(button) {
   const [{ finishes }, own] = [button.dataset, OWN + button.closest("form")?.dataset.draft];
-  return groups.filter(({ patient, names }) => (!finishes || patient === finishes) && names[0] !== own);
+  return groups.filter(({ patient, names }) => (!finishes || asMain(patient) === asMain(finishes)) && names[0] !== own);
 }
 
-/** @param {string[]} here The drafts that this page's own forms show. @returns {void} */
+/** @param {() => string[]} here The drafts that this page's own forms show. @returns {void} */
 export function showUnsaved(here) {
   const photographed = document.getElementById("camera")?.dataset.patient;
-  const isElsewhere = (/** @type {Group} */ { kind, patient, names }) => (kind === "photo" ? patient !== photographed : !here.includes(names[0]));
+  const isElsewhere = (/** @type {Group} */ { kind, patient, names }) => (kind === "photo" ? asMain(patient) !== photographed : !here().includes(names[0]));
   let shown = "";
   async function show() {
     groups = await read();

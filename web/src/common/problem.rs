@@ -45,6 +45,15 @@ impl Problem {
         Self::new(StatusCode::GATEWAY_TIMEOUT, "A confirmação não chegou.", fix)
     }
 
+    /// An unknown outcome that the person has to look up.
+    pub(crate) fn maybe_saved() -> Self {
+        Self::unknown_outcome("Pode ter sido gravado: confira antes de repetir.")
+    }
+
+    pub(crate) fn is_unknown_outcome(&self) -> bool {
+        self.status == StatusCode::GATEWAY_TIMEOUT
+    }
+
     pub(crate) fn invalid(what: &str) -> Self {
         Self::refused(what, "Corrija e tente de novo.")
     }
@@ -84,7 +93,7 @@ impl Problem {
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
         let problem = match (&error, error.code().and_then(codes::find_code)) {
-            (Error::Unknown { .. }, _) => Self::unknown_outcome("Pode ter sido gravado: confira antes de repetir."),
+            (Error::Unknown { .. }, _) => Self::maybe_saved(),
             _ if error.code().is_some_and(|code| ERASED_CODES.contains(&code)) => Self::new(
                 StatusCode::GONE,
                 "Os dados deste paciente foram eliminados, ou estão ocultos até uma decisão.",

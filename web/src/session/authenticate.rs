@@ -2,13 +2,16 @@
 
 use crate::App;
 use crate::cluster::service_state::ServiceState;
+use crate::common::fields::FormFields;
 use crate::common::problem::Problem;
 use crate::common::time::Zone;
 use crate::server::cookies::Cookie;
+use crate::server::middleware::REDIRECT_AS_HEADER;
 use crate::session::browser_request::BrowserRequest;
 use crate::session::menu::{blocked_bookings, copy_tasks, handover_tasks, import_tasks, privacy_tasks};
 use crate::session::staff_request::{RELOAD_FIELD, StaffRequest, works_in_a_unit};
 use axum::extract::{FromRequest, Request};
+use axum::http::request::Parts;
 use axum::response::{IntoResponse, Redirect, Response};
 use form_urlencoded::byte_serialize;
 use plantao_client::Error;
@@ -26,8 +29,9 @@ impl FromRequest<Arc<App>> for StaffRequest {
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
         let http = BrowserRequest::from_request(request, app).await.map_err(IntoResponse::into_response)?;
+        let may_follow_save = may_follow_save(&http.head, &http.fields);
         if http.cluster_view.service_state == ServiceState::Down {
-            return Err(Redirect::to("/").into_response());
+            return Err(Redirect::to(if may_follow_save { "/?conferir=1" } else { "/" }).into_response());
         }
         // A POST is not redirected, so that the form comes back with the person's input.
         let opens_other_page = http.head.method.is_safe() && http.head.uri.path() != "/agenda";
@@ -37,7 +41,8 @@ impl FromRequest<Arc<App>> for StaffRequest {
         // Only the agenda reopens after the sign-in, because the next person must not land in the previous person's chart.
         let agenda = http.head.uri.path_and_query().filter(|url| url.path() == "/agenda");
         let return_url: String = byte_serialize(agenda.map_or("", |url| url.as_str()).as_bytes()).collect();
-        let req = Self::authenticate(http).await.map_err(|error| Problem::from(error).into_response())?;
+        let explain = |error: Error| if may_follow_save { Problem::maybe_saved() } else { Problem::from(error) };
+        let req = Self::authenticate(http).await.map_err(|error| explain(error).into_response())?;
         req.ok_or_else(|| Redirect::to(&format!("/entrar?volta={return_url}")).into_response())
     }
 }
@@ -90,6 +95,16 @@ impl StaffRequest {
             blocked_bookings::count_blocked_bookings(&req)
         );
         Ok(Some(req))
+    }
+}
+
+/// Whether the person is waiting to learn the outcome of a form. The page that confirms a save is a request of its own, and the
+/// service worker may send a form again that has been saved. A script that sends a form reports the outcome itself.
+fn may_follow_save(head: &Parts, fields: &FormFields) -> bool {
+    if head.method.is_safe() {
+        fields.has("salvo") || fields.has("feito")
+    } else {
+        !head.headers.contains_key(REDIRECT_AS_HEADER)
     }
 }
 

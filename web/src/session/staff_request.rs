@@ -265,7 +265,11 @@ pub(crate) trait OrShow: Sized {
 impl OrShow for PageResult {
     async fn or_show<F: Future<Output = Self>>(self, req: StaffRequest, page: fn(StaffRequest) -> F) -> Self {
         match self {
-            Err(problem) => Box::pin(page(req.with_problem(problem))).await,
+            Err(problem) => {
+                // If the page fails too, its error would say that nothing has changed.
+                let unknown = problem.is_unknown_outcome().then(|| problem.clone());
+                Box::pin(page(req.with_problem(problem))).await.map_err(|later| unknown.unwrap_or(later))
+            }
             done => done,
         }
     }

@@ -137,8 +137,9 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
     match changed {
         Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => {
             req.http.fields.remove("novo");
-            let what = "Esta evolução já tinha sido salva, com outro texto.";
-            let fix = "Confira abaixo. Para mudá-la, use Corrigir. Salvar de novo acrescenta uma segunda evolução.";
+            let what = "Este formulário já tinha sido salvo, com outro texto.";
+            let fix =
+                "O que está no campo abaixo ainda não foi salvo. Salve de novo para acrescentá-lo como outro registro.";
             show(req.with_problem(Problem::new(problem.status, what, fix))).await
         }
         outcome => outcome.or_show(req, show).await,

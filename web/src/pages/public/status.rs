@@ -2,7 +2,7 @@
 
 use crate::cluster::service_state::ServiceState;
 use crate::cluster::view::{ClusterView, own_node};
-use crate::common::problem::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::gateway;
 use crate::gateway::BrowserId;
@@ -81,7 +81,11 @@ impl StatusPage<'_> {
     }
 }
 
-pub(crate) async fn show(http: BrowserRequest) -> PageResult {
+pub(crate) async fn show(mut http: BrowserRequest) -> PageResult {
+    // The service stopped while the person was waiting for a save. The status stays 200, so that `live.js` keeps refreshing the page.
+    if http.fields.has("conferir") {
+        http.problem = Some(Problem { status: StatusCode::OK, ..Problem::maybe_saved() });
+    }
     let readiness = failover_readiness(&http).await;
     http.page(None, "Posso atender?", &StatusPage { http: &http, cluster_view: &http.cluster_view, readiness })
 }

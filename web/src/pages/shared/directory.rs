@@ -13,6 +13,7 @@ pub(crate) struct DirectoryEntry {
     pub(crate) resource: v1::Resource,
     pub(crate) id: String,
     pub(crate) name: String,
+    pub(crate) is_retired: bool,
 }
 
 impl DirectoryEntry {
@@ -40,11 +41,14 @@ impl Directory {
         let mut directory = Self::default();
         for one in professionals.try_collect::<Vec<_>>().await? {
             let list = if one.retired_ms == 0 { &mut directory.professionals } else { &mut directory.retired };
-            list.push(entry(ResourceKind::Practitioner, one.id, one.name));
+            list.push(professional_entry(one));
         }
         for one in rooms.try_collect::<Vec<_>>().await? {
             let list = if one.retired_ms == 0 { &mut directory.rooms } else { &mut directory.retired };
-            list.push(entry(ResourceKind::Room, one.id, one.name));
+            list.push(DirectoryEntry {
+                is_retired: one.retired_ms != 0,
+                ..entry(ResourceKind::Room, one.id, one.name)
+            });
         }
         for entries in [&mut directory.professionals, &mut directory.rooms, &mut directory.retired] {
             entries.sort_by_cached_key(|entry| fold_case_and_accents(&entry.name));
@@ -73,7 +77,7 @@ impl Directory {
         guests.retain(|id| self.find(id).is_none());
         if !guests.is_empty() {
             let booked = list_professionals(req).await?.into_iter().filter(|one| guests.contains(&&one.id));
-            self.professionals.extend(booked.map(|one| entry(ResourceKind::Practitioner, one.id, one.name)));
+            self.professionals.extend(booked.map(professional_entry));
         }
         Ok(())
     }
@@ -94,5 +98,9 @@ pub(crate) async fn list_professionals(req: &StaffRequest) -> Result<Vec<v1::Pra
 }
 
 pub(crate) fn entry(kind: ResourceKind, id: axum::body::Bytes, name: String) -> DirectoryEntry {
-    DirectoryEntry { id: id_text(&id), resource: v1::Resource { kind: kind.into(), id }, name }
+    DirectoryEntry { id: id_text(&id), resource: v1::Resource { kind: kind.into(), id }, name, is_retired: false }
+}
+
+fn professional_entry(one: v1::Practitioner) -> DirectoryEntry {
+    DirectoryEntry { is_retired: one.retired_ms != 0, ..entry(ResourceKind::Practitioner, one.id, one.name) }
 }

@@ -43,7 +43,10 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
     let title = title(case, holder, &slot, &names);
     let mut card = PendingCard { title, subtitle, sides, discard: Some(discard_option(content)), ..Default::default() };
     let first_name = case.patient_name().split(' ').next().unwrap_or_default();
-    if holder.is_none() {
+    if holder.is_none() && case.item.code == code::RETIRED && uses_retired(req, &slot, &names) {
+        card.advice =
+            format!("{} Para manter este horário, um gestor precisa reativar o que saiu de uso.", case.reason());
+    } else if holder.is_none() {
         let (advice, caption) = free_slot_advice(case, &wanted, first_name);
         card = PendingCard { advice, apply: Some((APPLY, caption)), ..card };
     } else if is_booked_twice {
@@ -81,6 +84,12 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
         card.rebooking = Some(RebookingOptions { fields, times, offers_time: !is_over, offers_encaixe });
     }
     Ok(card)
+}
+
+/// Whether the slot's unit, professional or room is still retired. A manager may have reactivated it since the refusal.
+fn uses_retired(req: &StaffRequest, slot: &Slot, names: &Directory) -> bool {
+    let mut resources = [&slot.practitioner_id, &slot.room_id].into_iter().filter_map(|id| names.find(id));
+    req.unit.retired_ms != 0 || resources.any(|entry| entry.is_retired)
 }
 
 /// Returns the advice and the button for a provisional booking whose slot nobody holds.
