@@ -30,8 +30,10 @@ pub(super) fn unrecorded_copy_at(name: &str) -> ArchiveCopy {
         VolumeKind::Disk => CopyKind::Disk,
         VolumeKind::Share => CopyKind::Share,
     });
-    if copy.kind() != CopyKind::Folder {
+    if volume.kind != VolumeKind::System || volume.is_memory {
         copy.mount_point = text(&volume.mount_point);
+    }
+    if copy.kind() != CopyKind::Folder {
         copy.connection = volume.device.as_ref().map_or(0, BlockDevice::plug_in_session_id);
         let file_system = volume.device.as_ref().and_then(BlockDevice::file_system);
         if let Some((uuid, _)) = file_system.filter(|(_, kind)| super::mount::is_file_system_supported(kind)) {
@@ -86,7 +88,13 @@ fn is_disk_missing(copy: &ArchiveCopy, target: &ArchiveCopy, known: &[ArchiveCop
             let is_accepted = known.iter().any(|one| one.kind() == CopyKind::Folder && one.place == target.place);
             is_folder && path.starts_with(place) && is_gone && !is_accepted
         }
-        CopyKind::Folder | CopyKind::Bucket => false,
+        // Only a folder in memory has a mount point. Without that mount, the backup would fill the computer's own disk.
+        CopyKind::Folder => {
+            let point = Path::new(&copy.mount_point);
+            let is_unmounted = point.is_absolute() && !Path::new(&target.mount_point).starts_with(point);
+            is_unmounted && path.starts_with(point) && read_copy_id(path).is_none()
+        }
+        CopyKind::Bucket => false,
     }
 }
 
@@ -197,8 +205,11 @@ mod tests {
             copy(4, CopyKind::Unspecified, "mnt/stray", ""),
             copy(5, CopyKind::Unspecified, "mnt/stray", ""),
             copy(6, CopyKind::Folder, "emptied", ""),
+            copy(8, CopyKind::Folder, "memory", "memory"),
         ];
-        for place in ["media/cofre", "media/cofre/plantao", "media/cofre/a/b", "media/cofer", "old-disk", "mnt/stray"] {
+        for place in
+            ["media/cofre", "media/cofre/plantao", "media/cofre/a/b", "media/cofer", "old-disk", "mnt/stray", "memory"]
+        {
             assert!(check_mounted(&unrecorded_copy_at(&at(place)), &copies).is_err(), "{place}");
         }
         for place in ["old-folder", "old-folder/below", "old-disk2", "emptied", "new"] {
