@@ -103,6 +103,7 @@ async fn fetch_from_any_node(session: &Session) -> Result<GetCertificateResponse
 }
 
 #[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::CaStatus::{Current, Foreign, LacksPendingRoot, MissedStep, Outdated};
     use super::*;
