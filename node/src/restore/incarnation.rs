@@ -1,5 +1,5 @@
-//! The first entries of a restored cluster: a membership of this node alone, a format level that it supports, and each revocation
-//! made after the restored time.
+//! The first entries of a restored cluster: each revocation made after the restored time, a membership of this node alone, and a
+//! format level that it supports.
 //!
 //! They are applied before the node ever runs, so it knows no other member and contacts none. A trial restore on a spare server
 //! therefore cannot disturb a cluster that still works.
@@ -65,7 +65,8 @@ pub(crate) struct RestoreChoices<'a> {
 /// The changes made after the restored time that neither a restore nor an extract may undo.
 #[derive(Default)]
 pub(crate) struct ChangesKeptAcrossRestore {
-    revocations: Vec<(Actor, Command)>,
+    /// Each revocation has its original time and author. The oldest comes first.
+    revocations: Vec<(ClusterTime, Actor, Command)>,
     /// The rows that `revocations` wrote originally.
     revoked_consents: Changes,
     /// The next unused node id. Certificates with lower ids may exist.
@@ -92,12 +93,13 @@ impl ChangesKeptAcrossRestore {
             if let Some(step) = rows::consent_version(&newest, consent, row.version + 1)?.filter(|step| step.revokes) {
                 let command =
                     Command::RevokeConsent(RevokeConsent { consent, seen_version: row.version, reason: step.content });
-                later.revocations.push((consent_revoker(&newest, row.patient, consent)?, command));
+                later.revocations.push((step.at, consent_revoker(&newest, row.patient, consent)?, command));
                 for key in [rows::consent_row_key(consent), rows::consent_version_key(consent, row.version + 1)] {
                     later.revoked_consents.insert(key.clone(), newest.get(&key)?);
                 }
             }
         }
+        later.revocations.sort_by_key(|(at, ..)| *at);
         for row in rows::certificates(&newest)?.iter().filter(|row| row.revoked_at.is_some()) {
             let key = rows::certificate_key(&row.certificate.serial);
             later.ended.insert(key.clone(), newest.get(&key)?);
@@ -221,13 +223,29 @@ pub(super) fn begin_incarnation(
     let raise = raise_command_for_restore(us, node, level(&rows)?);
     let first = [(us, Command::NoteRecovery(recovery))].into_iter().chain(raise);
     let lost_outboxes = lost_outboxes.into_iter().map(|command| (us, command));
-    for (actor, command) in first.chain(lost_outboxes).chain(later.revocations) {
-        applied.index += 1;
-        let envelope = Envelope { proposed_at: at, ..node_envelope(node, actor, command, at, &*platform.entropy) };
-        let done = plantao_node_rules::apply(&rows, LogId { term: applied.term, index: applied.index }, &envelope)?;
-        let is_confirmed = matches!(done.outcome, Outcome::Confirmed { .. });
-        ensure!(is_confirmed, text!("server-restored-database-rejected-step", outcome = format!("{:?}", done.outcome)));
-        rows.write(done.changes);
+    // A rejected command leaves no entry.
+    let mut try_apply = |time: ClusterTime, actor: Actor, command: Command| -> anyhow::Result<Outcome> {
+        let envelope = Envelope { proposed_at: time, ..node_envelope(node, actor, command, time, &*platform.entropy) };
+        let done = plantao_node_rules::apply(&rows, LogId { term: applied.term, index: applied.index + 1 }, &envelope)?;
+        if matches!(done.outcome, Outcome::Confirmed { .. }) {
+            applied.index += 1;
+            rows.write(done.changes);
+        }
+        Ok(done.outcome)
+    };
+    // Cluster time never goes back, so a revocation keeps its time only ahead of the entries that have the time of the restore.
+    // A revocation that needs the raised format level must follow them.
+    let mut deferred = Vec::new();
+    for (revoked_at, actor, command) in later.revocations {
+        let outcome = try_apply(revoked_at.clamp(replayed.time, at), actor, command.clone())?;
+        if !matches!(outcome, Outcome::Confirmed { .. }) {
+            deferred.push((actor, command));
+        }
+    }
+    for (actor, command) in first.chain(lost_outboxes).chain(deferred) {
+        let outcome = try_apply(at, actor, command)?;
+        let is_confirmed = matches!(outcome, Outcome::Confirmed { .. });
+        ensure!(is_confirmed, text!("server-restored-database-rejected-step", outcome = format!("{outcome:?}")));
     }
     let changes = rows.into_changes();
     let membership = Some(offline::encode_sole_voter_membership(applied, &member)?);

@@ -113,6 +113,13 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
         reason: "não".into(),
     };
     world.client_of("centro").revoke_consent(revocation).await.unwrap();
+    let list_consents = wire::ListConsentsRequest {
+        read: Some(LINEARIZABLE),
+        patient_id: patient.to_wire(),
+        page: None,
+        to_revoke: false,
+    };
+    let revoked: Vec<_> = world.client_of("centro").consents(list_consents.clone()).try_collect().await.unwrap();
     clinic.run_expecting(
         0,
         "plantao pki revoke --dir autoridade unit/rede/integration/invasor --reason key-compromise --push --yes",
@@ -154,14 +161,14 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
     );
     gallery::assert_reads_back(world, clinic.image_id, &clinic.image_bytes, &["centro", "jardins"]).await;
     gallery::wait_for_off_site_copy(world, clinic.image_id).await;
-    let request = wire::ListConsentsRequest {
-        read: Some(LINEARIZABLE),
-        patient_id: patient.to_wire(),
-        page: None,
-        to_revoke: false,
-    };
-    let consents: Vec<_> = world.client_of("jardins").consents(request).try_collect().await.unwrap();
+    let consents: Vec<_> = world.client_of("jardins").consents(list_consents).try_collect().await.unwrap();
     assert!(consents.len() == 1 && consents[0].revoked, "{consents:?}");
+    assert_eq!(consents[0].revoked_ms, revoked[0].revoked_ms);
+    let request =
+        wire::ListAccessesRequest { read: Some(LINEARIZABLE), patient_id: patient.to_wire(), ..Default::default() };
+    let accesses = world.cluster.client("rede/auditor/fiscal", &["centro"]).patient_accesses(request).await.unwrap();
+    let revocations = accesses.into_iter().filter_map(|access| access.entry).filter(|entry| entry.action == "revoke");
+    assert_eq!(Vec::from_iter(revocations.map(|entry| entry.at_ms)), [revoked[0].revoked_ms]);
     let list = clinic.run_json(0, "plantao todo");
     let lost = list["items"].as_array().unwrap().iter().filter(|it| it["id"].as_str().unwrap().starts_with("removed-"));
     assert_eq!(lost.count(), 2, "both former units had the root key: {list}");
