@@ -5,6 +5,7 @@ use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::input::{self, DOCUMENT_BYTES_MAX};
 use crate::output::{Cell, Report, Table};
+use crate::session::gaps::gap_kinds_json;
 use crate::session::names::Names;
 use crate::session::options::{PatientListOptions, WriteOptions};
 use crate::session::{Session, WriteTarget, ids};
@@ -240,8 +241,7 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, records: &[RecordHea
         .wide(Phrase("written"), |head| zone.unit_zone(&head.unit_id).format_minute_with_zone(head.written_ms, lang))
         .wide(Phrase("author"), |head| ids::format_id(&head.author_id))
         .left(Phrase("id"), |head| ids::format_id(&head.id));
-    let kinds = gaps.iter().map(|gap| gap.kind().as_str_name().trim_start_matches("GAP_KIND_").to_lowercase());
-    let head = object! { gaps: Vec<String> = kinds.collect() };
+    let head = gap_kinds_json(gaps);
     Report::many("record_list", "records", records.iter().map(to_json), table).read_at(as_of).with_head(head)
 }
 

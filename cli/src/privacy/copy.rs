@@ -184,6 +184,7 @@ pub(super) fn export_report(lang: Lang, number: u32, file: &str, summary: &CopyS
         images: u64 = summary.images,
         documents: u64 = summary.documents,
         accesses: u64 = summary.accesses,
+        warnings: u64 = summary.gaps,
     };
     let mut fields = vec![(Phrase("file"), file.into()), (Phrase("size"), format_size(lang, summary.bytes).into())];
     fields.extend(counts.map(|(word, count)| (word, count.to_string().into())));

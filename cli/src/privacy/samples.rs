@@ -234,11 +234,11 @@ fn sample_affected_patients_report(lang: Lang) -> Report {
         civil_name: "Rui Nunes".into(),
         email: "bia@example.org".into(),
     };
-    incident::affected_patients_report(lang, &[patient])
+    incident::affected_patients_report(lang, &[patient], &[])
 }
 
 fn spreadsheet_report_sample(lang: Lang) -> Report {
-    view::spreadsheet_report(lang, "atingidos.csv", 137, say!(lang, "privacy-sheet-has-contacts"))
+    view::spreadsheet_report(lang, "atingidos.csv", 137, say!(lang, "privacy-sheet-has-contacts"), None)
 }
 
 fn sample_drafts_report(lang: Lang) -> Report {

@@ -32,7 +32,7 @@ pub(super) async fn run(StatisticsArgs { year, to }: StatisticsArgs, session: &S
     let Some(file) = file else { return session.print_list(&report(lang, year, &counted)) };
     let name = file.write_and_persist(spreadsheets::statistics_csv(year, &counted.cells).as_bytes())?;
     let advice = say!(lang, "privacy-small-cells-left-out");
-    session.print_list(&spreadsheet_report(lang, &name, counted.cells.len(), advice))
+    session.print_list(&spreadsheet_report(lang, &name, counted.cells.len(), advice, None))
 }
 
 fn booking_state(cell: &StatisticsCell) -> Option<AppointmentState> {

@@ -71,8 +71,14 @@ impl PrivacyWriteResult {
 }
 
 /// Reports a spreadsheet that was written to `file`.
-pub(super) fn spreadsheet_report(lang: Lang, file: &str, rows: usize, advice: String) -> Report {
+pub(super) fn spreadsheet_report(
+    lang: Lang,
+    file: &str,
+    rows: usize,
+    advice: String,
+    details: Option<Object>,
+) -> Report {
     let fields = vec![(Phrase("file"), file.into()), (Phrase("rows"), rows.to_string().into())];
     let table = Table::from_fields(lang, fields).with_footer([advice]);
-    Report::one("sheet", "sheet", object! { file: &str = file, rows: usize = rows }, table)
+    Report::one("sheet", "sheet", object! { file: &str = file, rows: usize = rows, ..details }, table)
 }

@@ -89,6 +89,7 @@ cli-digests-not-compared = The nodes' data could not be compared at a common log
 cli-digest-missing = ■ { $node } does not answer ({ $why })
 cli-quorum-there = There is a quorum: { $answering } of { $voters } voters answer.
 cli-quorum-lost = No quorum: { $answering } of { $voters } voters answer; { $latest } has the latest entry → try to start another voter; if they never come back: plantao quorum recover or, with the node stopped, plantaod quorum show
+cli-trail-incomplete = The remaining entries are intact, but the audit trail may be incomplete.
 cli-trail-whole = The audit trail is intact: { $entries } entries.
 cli-token-once = The token is shown only once. Take it to the new node over a secure channel, and run: plantaod join
 cli-context-added = Context { $name } is saved → plantao status -c { $name }

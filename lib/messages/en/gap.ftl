@@ -9,5 +9,6 @@ gap-duplicate = A similar registration may be of the same person. Its records do
 gap-unindexed = This node could not look for other registrations of this person yet.
 gap-own-unit = Your access is limited to { $unit }. What was done in other units does not show here.
 gap-separated = This registration was merged with another person's by mistake. What was saved since { $since } may be in the wrong chart.
-gap-dropped-trail = A restore or a quorum recovery dropped the audit trail from { $since } to { $until }, so the accesses of that period do not show here. On a backup of that period, plantaod extract --affected lists the patients of an incident, and plantaod extract --history ID writes the trail.
+gap-dropped-trail = A restore or a quorum recovery dropped the audit trail from { $since } to { $until }, so the accesses of that period do not show here.
+gap-dropped-trail-remedy = On a backup of that period, plantaod extract --affected lists the patients of an incident, and plantaod extract --history ID writes the trail.
 gap-unknown = The cluster says that something may be missing here.

@@ -100,6 +100,7 @@ cli-digests-not-compared = Não deu para comparar: os nós mudam o tempo todo ou
 cli-digest-missing = ■ { $node } não responde ({ $why })
 cli-quorum-there = Há quórum: { $answering } de { $voters } votantes respondem.
 cli-quorum-lost = Sem quórum: { $answering } de { $voters } votantes respondem; { $latest } tem os dados mais recentes → ligue outro votante; se os outros se perderam de vez: plantao quorum recover ou, com o nó parado, plantaod quorum show
+cli-trail-incomplete = As entradas que restam estão íntegras, mas a trilha de auditoria pode estar incompleta.
 cli-trail-whole =
     A trilha de auditoria está íntegra: { $entries } { $entries ->
         [1] entrada

@@ -9,5 +9,6 @@ gap-duplicate = Há um cadastro parecido, que pode ser da mesma pessoa. Os regis
 gap-unindexed = Este computador ainda não conseguiu procurar outros cadastros desta pessoa.
 gap-own-unit = Seu acesso vale só para { $unit }. O que foi feito nas outras unidades não aparece aqui.
 gap-separated = Este cadastro esteve juntado por engano ao de outra pessoa. O que foi gravado desde { $since } pode estar no prontuário errado.
-gap-dropped-trail = Uma restauração ou uma recuperação da maioria descartou a trilha de auditoria de { $since } a { $until }, e os acessos desse período não aparecem aqui. Com um backup desse período, plantaod extract --affected lista os pacientes de um incidente, e plantaod extract --history ID extrai a trilha.
+gap-dropped-trail = Uma restauração ou uma recuperação da maioria descartou a trilha de auditoria de { $since } a { $until }, e os acessos desse período não aparecem aqui.
+gap-dropped-trail-remedy = Com um backup desse período, plantaod extract --affected lista os pacientes de um incidente, e plantaod extract --history ID extrai a trilha.
 gap-unknown = A rede informa que pode faltar algo aqui.

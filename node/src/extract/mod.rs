@@ -25,6 +25,7 @@ use anyhow::{Context, ensure};
 use output::OutputFiles;
 use plantao_net::archive::{FILE_BYTES_MAX, chunk_path};
 use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_clinic::audit::dropped::all_stretches;
 use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_ops::backup::archive::{ErasureLists, ReadError, create_scratch_store, replay};
 use plantao_node_rules::security::privacy;
@@ -177,6 +178,10 @@ impl ExtractArguments {
         write_line(text!("server-documents-written", documents, out = self.out.display(), counts))?;
         write_line(text!("server-copy-holds-what-happened-up", disk_date = convert::format_time(until)))?;
         write_line(text!("server-entries-of-audit-trail", trail_entries = summary.audit_trail_entries))?;
+        for stretch in all_stretches(view)? {
+            let [since, until] = [stretch.since, stretch.until].map(convert::format_time);
+            write_line(text!("gap-dropped-trail", since, until))?;
+        }
         write_count(erased_patients, text!("server-patients-erased-or-no-key", erased_patients))?;
         write_count(without_label, text!("server-numbers-of-imported-patients", without_label))?;
         write_count(pending_items, text!("server-open-pending-items-in-pending", pending_items))?;

@@ -185,6 +185,8 @@ async fn dropped_accesses_are_reported_and_extracted(clinic: &BackupFixture, at:
         wire::ListEntriesRequest { read, patient_id: patient_id.clone(), page_size: 500, ..Default::default() };
     let gaps = auditor.list_entries(request).await.unwrap().gaps;
     let stretch = gaps.into_iter().find(is_dropped).expect("the restore dropped a stretch");
+    let verified = auditor.verify_trail(wire::VerifyTrailRequest { read }).await.unwrap();
+    assert!(verified.whole && verified.gaps.contains(&stretch), "{verified:?}");
     for (since_ms, is_incomplete) in [(0, true), (stretch.until_ms, false)] {
         let request = wire::ListAccessesRequest { read, patient_id: patient_id.clone(), since_ms, after_sequence: 0 };
         let gaps = auditor.list_accesses(request).await.unwrap().gaps;
@@ -204,6 +206,8 @@ async fn dropped_accesses_are_reported_and_extracted(clinic: &BackupFixture, at:
         officer.with_scan_timeouts().add_incident_entry(request).await.unwrap();
         let file = officer.get_incident(wire::GetIncidentRequest { read, number }).await.unwrap();
         assert_eq!(file.incident.unwrap().gaps, expected);
+        let report: serde_json::Value = serde_json::from_str(&file.report.unwrap().json).unwrap();
+        assert_eq!(report["dropped_trail"].as_array().unwrap().len(), expected.len(), "{report}");
         assert_eq!(plantao_privacy::list_affected_patients(&officer, number).await.unwrap().1, expected);
     }
 

@@ -5,7 +5,7 @@ mod who;
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
 use crate::output::{Cell, Format, Report, Table, Tone};
-use crate::session::gaps::warn_of_data_gaps;
+use crate::session::gaps::{dropped_trail_json, warn_of_data_gaps, warn_of_gap_consequence};
 use crate::session::names::Names;
 use crate::session::options::choice_parser;
 use crate::session::{Session, ids};
@@ -14,7 +14,7 @@ use clap::{Args, Subcommand};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::id::Id;
-use plantao_proto::public::v1::{AsOf, AuditEntry, ListEntriesRequest, Module, VerifyTrailResponse};
+use plantao_proto::public::v1::{AsOf, AuditEntry, Gap, ListEntriesRequest, Module, VerifyTrailResponse};
 use plantao_text::{Phrase, text};
 
 /// The largest page that the cluster returns.
@@ -114,7 +114,7 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
             warn_of_data_gaps(session, &gaps);
             let patients = entries.iter().filter(|_| session.out.format == Format::Wide).map(|one| &*one.patient_id);
             let names = Names::load(session, &cluster, patients).await;
-            session.print_list(&list_view(session.out.lang, &session.zone, as_of.as_ref(), &entries, &names))
+            session.print_list(&list_view(session.out.lang, &session.zone, as_of.as_ref(), &entries, &gaps, &names))
         }
         AuditCommand::Who(args) => who::run(args, session).await,
         AuditCommand::Verify => {
@@ -123,7 +123,11 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
             if !response.whole {
                 return Err(Failure::AuditTrailBroken { sequence: response.broken_at });
             }
-            session.note(text!("cli-trail-whole", entries = response.entries));
+            if response.gaps.is_empty() {
+                session.note(text!("cli-trail-whole", entries = response.entries));
+            } else {
+                warn_of_gap_consequence(session, &response.gaps, Phrase("cli-trail-incomplete"));
+            }
             Ok(Exit::Done)
         }
     }
@@ -162,7 +166,14 @@ fn object_name(entry: &AuditEntry, names: &Names) -> String {
     }
 }
 
-fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntry], names: &Names) -> Report {
+fn list_view(
+    lang: Lang,
+    zone: &Zone,
+    as_of: Option<&AsOf>,
+    entries: &[AuditEntry],
+    gaps: &[Gap],
+    names: &Names,
+) -> Report {
     let table = Table::of(entries)
         .number(Phrase("sequence"), |entry| entry.sequence.to_string())
         .left(Phrase("at"), |entry| zone.format_minute(entry.at_ms, lang))
@@ -183,7 +194,9 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntr
         .wide(Phrase("request"), |entry| ids::format_id(&entry.request_id))
         .left(Phrase("outbox-made"), |entry| zone.format_minute_if_set(entry.made_ms, lang))
         .wide_if(entries.iter().all(|entry| entry.made_ms == 0));
-    Report::many("audit_list", "entries", entries.iter().map(to_json), table).read_at(as_of)
+    Report::many("audit_list", "entries", entries.iter().map(to_json), table)
+        .read_at(as_of)
+        .with_head(dropped_trail_json(gaps))
 }
 
 fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
@@ -194,6 +207,7 @@ fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
         entries: u64 = response.entries,
         broken_at: Option<u64> = (response.broken_at != 0).then_some(response.broken_at),
         head: String = ids::hex(&response.head),
+        ..dropped_trail_json(&response.gaps),
     };
     let fields = vec![
         (Phrase("whole"), Cell::phrase(lang, word, tone)),
@@ -209,6 +223,7 @@ pub(crate) mod samples {
     //! Fixed answers for golden files.
     use super::*;
     use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+    use plantao_proto::public::v1::GapKind;
 
     pub(crate) fn sample_list_report(lang: Lang) -> Report {
         let entry = |sequence, refusal| AuditEntry {
@@ -230,7 +245,7 @@ pub(crate) mod samples {
             previous: vec![0xaa; 32].into(),
             ..AuditEntry::default()
         };
-        list_view(lang, &zone(), Some(&sample_as_of()), &[entry(1, 0), entry(2, 1204)], &Names::default())
+        list_view(lang, &zone(), Some(&sample_as_of()), &[entry(1, 0), entry(2, 1204)], &[], &Names::default())
     }
 
     /// Entries with a node's action and a patient's name, as shown at a terminal.
@@ -257,7 +272,7 @@ pub(crate) mod samples {
             previous: vec![0xbb; 32].into(),
             ..AuditEntry::default()
         };
-        list_view(lang, &zone(), Some(&sample_as_of()), &[node, read], &Names::sample([(9, "Ana Souza")]))
+        list_view(lang, &zone(), Some(&sample_as_of()), &[node, read], &[], &Names::sample([(9, "Ana Souza")]))
     }
 
     pub(crate) fn verify_report(lang: Lang) -> Report {
@@ -267,6 +282,12 @@ pub(crate) mod samples {
             whole: false,
             broken_at: 2,
             head: vec![0xbb; 32].into(),
+            gaps: vec![Gap {
+                kind: GapKind::DroppedTrail.into(),
+                since_ms: SAMPLE_TIME_MS - 3_600_000,
+                until_ms: SAMPLE_TIME_MS,
+                ..Gap::default()
+            }],
         };
         verify_view(lang, &response)
     }

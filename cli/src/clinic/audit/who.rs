@@ -6,6 +6,7 @@ use crate::exit::Exit;
 use crate::failure::Result;
 use crate::output::json::text_or_null;
 use crate::output::{Formatter, Report, Table};
+use crate::session::gaps::{dropped_trail_json, gap_kinds_json, warn_of_data_gaps};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
@@ -28,7 +29,7 @@ pub(super) async fn run(args: PatientAccessAuditArgs, session: &Session) -> Resu
     let patient_id = ids::resolve_patient(&cluster, &args.patient).await?.to_wire();
     let request = ListAccessesRequest { read: cluster.read(), patient_id, since_ms, after_sequence: 0 };
     let (accesses, gaps) = cluster.client().patient_accesses_with_gaps(request).await?;
-    crate::session::gaps::warn_of_data_gaps(session, &gaps);
+    warn_of_data_gaps(session, &gaps);
     let Formatter { lang, zone } = session.formatter();
     let rows = Vec::from_iter(accesses.iter().map(|access| (access, access.entry.clone().unwrap_or_default())));
     let table = Table::of(&rows)
@@ -54,7 +55,8 @@ pub(super) async fn run(args: PatientAccessAuditArgs, session: &Session) -> Resu
         .left(Phrase("outbox-made"), |(_, entry)| zone.format_minute_if_set(entry.made_ms, lang))
         .wide_if(rows.iter().all(|(_, entry)| entry.made_ms == 0));
     let items = rows.iter().map(|(access, entry)| to_json(access, entry));
-    session.print_list(&Report::many("access_list", "accesses", items, table))
+    let report = Report::many("access_list", "accesses", items, table);
+    session.print_list(&report.with_head(gap_kinds_json(&gaps)).with_head(dropped_trail_json(&gaps)))
 }
 
 fn to_json(access: &Access, entry: &AuditEntry) -> Object {

@@ -10,7 +10,7 @@ use crate::failure::{Failure, Result};
 use crate::output::files::{PrivateOutputFile, write_failure};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
-use crate::session::gaps::warn_of_data_gaps;
+use crate::session::gaps::{dropped_trail_json, warn_of_data_gaps};
 use crate::session::options::{WriteOptions, choice_parser};
 use crate::{input, time};
 use clap::{Args, Subcommand, ValueEnum};
@@ -314,9 +314,10 @@ async fn output_affected(number: u32, to: Option<&Path>, cluster: &ClusterCalls,
     let lang = session.out.lang;
     let (patients, gaps) = list_affected_patients(cluster.with_timeout().client(), number).await?;
     warn_of_data_gaps(session, &gaps);
-    let Some(file) = file else { return session.print_list(&view::affected_patients_report(lang, &patients)) };
+    let Some(file) = file else { return session.print_list(&view::affected_patients_report(lang, &patients, &gaps)) };
     let name = file.write_and_persist(spreadsheets::affected_patients_csv(&patients).as_bytes())?;
-    session.print_list(&spreadsheet_report(lang, &name, patients.len(), say!(lang, "privacy-sheet-has-contacts")))
+    let advice = say!(lang, "privacy-sheet-has-contacts");
+    session.print_list(&spreadsheet_report(lang, &name, patients.len(), advice, Some(dropped_trail_json(&gaps))))
 }
 
 fn output_draft_notices(

@@ -3,14 +3,15 @@
 use super::theft_view;
 use crate::output::{Cell, Formatter, Report, Table, Tone, ValueLabels};
 use crate::privacy::view::{SignedFiles, format_day, none_if_default};
+use crate::session::gaps::dropped_trail_json;
 use crate::session::ids;
 use crate::time::{format_birth_date, rfc3339_if_set};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{
-    AffectedCount, AffectedPatient, AsOf, ComputerLock, GetIncidentResponse, Incident, IncidentDecision, IncidentEntry,
-    IncidentPhase, IncidentScope, KnownActor,
+    AffectedCount, AffectedPatient, AsOf, ComputerLock, Gap, GetIncidentResponse, Incident, IncidentDecision,
+    IncidentEntry, IncidentPhase, IncidentScope, KnownActor,
 };
 use plantao_text::Phrase;
 
@@ -116,6 +117,7 @@ fn to_json(incident: &Incident) -> Object {
         declared_at: Option<String> = rfc3339_if_set(incident.declared_ms),
         can_close: bool = incident.can_close,
         alert: Option<u32> = none_if_default(incident.alert),
+        ..dropped_trail_json(&incident.gaps),
     }
 }
 
@@ -248,7 +250,7 @@ pub(in crate::privacy) fn file(
     Report::one("incident", "file", item, table).read_at(file.as_of.as_ref())
 }
 
-pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[AffectedPatient]) -> Report {
+pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[AffectedPatient], gaps: &[Gap]) -> Report {
     let value = |patient: &AffectedPatient| {
         object! {
             id: String = ids::format_id(&patient.id),
@@ -267,7 +269,7 @@ pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[Affec
         // Scripts find the id in the fifth column.
         .wide(Phrase("id"), |patient| ids::format_id(&patient.id))
         .left(Phrase("privacy-civil-name"), |patient| &patient.civil_name);
-    Report::many("affected_patients", "patients", patients.iter().map(value), table)
+    Report::many("affected_patients", "patients", patients.iter().map(value), table).with_head(dropped_trail_json(gaps))
 }
 
 /// The draft of one notice.

@@ -19,6 +19,7 @@ use plantao_client::clinical::AllergyStatus;
 use plantao_client::images::{document_extension, extension};
 use plantao_client::{Error, Id, patients};
 use plantao_import_items::values::may_name_allergy;
+use plantao_messages::Lang;
 use plantao_net::time::{ZONE_DEFAULT, find_zone};
 use plantao_proto::public::v1::{self, copy_item::Item};
 use plantao_text::Phrase;
@@ -73,8 +74,9 @@ pub(super) struct CopyContents<'a> {
 
 impl<'a> CopyContents<'a> {
     pub(super) fn add_gaps(&mut self, gaps: Vec<v1::Gap>) {
+        let identity = |gap: &v1::Gap| (gap.kind, gap.unit_id.clone(), gap.until_ms);
         for gap in gaps {
-            if !self.gaps.iter().any(|known| (known.kind, &known.unit_id) == (gap.kind, &gap.unit_id)) {
+            if !self.gaps.iter().any(|known| identity(known) == identity(&gap)) {
                 self.gaps.push(gap);
             }
         }
@@ -121,6 +123,11 @@ impl<'a> CopyContents<'a> {
                 Item::Image(file) | Item::Document(file) => self.add_file(&file)?,
             }
         }
+        // The first page gives the patient's time zone, and comes before any access.
+        let format_time = |ms| readable::format_time(ms, &self.directory.home_zone);
+        let dropped = self.gaps.iter().filter(|gap| gap.kind() == v1::GapKind::DroppedTrail);
+        self.accesses.omissions =
+            dropped.map(|gap| readable::dropped_trail_sentence(Lang::PtBr, gap, &format_time)).collect();
         Ok(())
     }
 
@@ -135,10 +142,10 @@ impl<'a> CopyContents<'a> {
         let archive = self.archive;
         let mut sections = [self.registrations, self.bookings, self.chart, self.consents, self.files, self.accesses];
         sections.iter_mut().try_for_each(|section| section.write_page(&self.subtitle, archive))?;
-        let gaps = readable::gap_sentences(plantao_messages::Lang::PtBr, &self.gaps, &|ms| {
-            readable::format_time(ms, &self.directory.home_zone)
-        });
-        self.summary.gaps = gaps.len() as u64;
+        self.summary.gaps = self.gaps.len() as u64;
+        self.gaps.retain(|gap| gap.kind() != v1::GapKind::DroppedTrail);
+        let gaps =
+            readable::gap_sentences(Lang::PtBr, &self.gaps, &|ms| readable::format_time(ms, &self.directory.home_zone));
         let may_be_mixed = self.gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated);
         let alerts = [vec![allergies], medicines].concat();
         let index =

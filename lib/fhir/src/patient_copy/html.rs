@@ -119,13 +119,15 @@ pub(super) struct CopyTopic {
 pub(super) struct Section {
     pub(super) topic: &'static CopyTopic,
     pub(super) paths: Vec<String>,
+    /// These sentences say what the section lacks for good, so that a new copy would lack it too.
+    pub(super) omissions: Vec<String>,
     buffered_items: Vec<(i64, Html)>,
     bytes: usize,
 }
 
 impl Section {
     pub(super) const fn new(topic: &'static CopyTopic) -> Self {
-        Self { topic, paths: Vec::new(), buffered_items: Vec::new(), bytes: 0 }
+        Self { topic, paths: Vec::new(), omissions: Vec::new(), buffered_items: Vec::new(), bytes: 0 }
     }
 
     pub(super) fn add(&mut self, at_ms: i64, mut item: Html, subtitle: &str, zip: &mut ZipStream) -> io::Result<()> {
@@ -149,6 +151,9 @@ impl Section {
         let mut bottom = Html::default();
         let mut items = std::mem::take(&mut self.buffered_items);
         top.markup("<nav>").link("index.html", "Voltar ao início").markup("</nav>\n<main>").element("p", explanation);
+        for omission in &self.omissions {
+            top.element("p", omission);
+        }
         if items.is_empty() {
             top.element("p", "Nada consta.");
         } else if !columns.is_empty() {

@@ -104,7 +104,7 @@ pub(super) fn render_index(
     for line in allergies_and_medicines {
         html.element("p", line);
     }
-    if !gaps.is_empty() {
+    if summary.gaps > 0 {
         html.markup(
             "<p><b>Esta cópia pode estar incompleta. Veja “O que não está aqui”, no fim desta página.</b></p>\n",
         );
@@ -146,6 +146,9 @@ pub(super) fn render_index(
     }
     if !gaps.is_empty() {
         html.markup("<p>Peça uma nova cópia depois que isso for resolvido.</p>");
+    }
+    for omission in sections.iter().flat_map(|section| &section.omissions) {
+        html.element("p", omission);
     }
     html.markup("</main>\n");
     html

@@ -44,10 +44,15 @@ fn capture_zip<T>(write: impl FnOnce(ZipStream) -> T) -> (Vec<u8>, T) {
 
 /// The entries of the copy of these items, without the originals.
 fn zip_entries_of(items: Vec<Item>) -> Result<BTreeMap<String, String>, ExportError> {
+    zip_entries_with_gaps(items, Vec::new())
+}
+
+fn zip_entries_with_gaps(items: Vec<Item>, gaps: Vec<v1::Gap>) -> Result<BTreeMap<String, String>, ExportError> {
     let (bytes, size) = capture_zip(|mut archive| {
         let mut contents = CopyContents::new(7, AT_MS, &mut archive);
         let unit = v1::NamedEntry { id: wire_id(2), name: HOSTILE_HTML.into(), time_zone: "America/Manaus".into() };
         let items = items.into_iter().map(|item| v1::CopyItem { item: Some(item), earlier: Vec::new() });
+        contents.add_gaps(gaps);
         contents.add(vec![unit], items.collect())?;
         contents.finish()?;
         Ok::<_, ExportError>(archive.finish()?)
@@ -115,6 +120,20 @@ fn copy_pages_are_chronological_escaped_and_have_no_broken_links() {
     sums.sort();
     lines.sort_unstable();
     assert_eq!(lines, sums);
+}
+
+#[test]
+fn the_list_of_accesses_names_each_dropped_stretch_once() {
+    let kind = i32::from(v1::GapKind::DroppedTrail);
+    let stretch = |since_ms: i64| v1::Gap { kind, since_ms, until_ms: since_ms + 60_000, ..Default::default() };
+    let gaps = vec![stretch(AT_MS), stretch(AT_MS + 3_600_000), stretch(AT_MS)];
+    let entries = zip_entries_with_gaps(vec![patient()], gaps).unwrap();
+    for page in [&entries["index.html"], &entries["acessos.html"]] {
+        assert_eq!(page.matches("descartou a trilha").count(), 2, "{page}");
+        assert!(page.contains("04/12/2026 09:01") && page.contains("04/12/2026 10:01"), "{page}");
+        assert!(!page.contains("plantaod") && !page.contains("Peça uma nova cópia"), "{page}");
+    }
+    assert!(entries["index.html"].contains("pode estar incompleta"));
 }
 
 #[test]

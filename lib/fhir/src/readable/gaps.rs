@@ -18,9 +18,14 @@ pub fn gap_sentences(lang: Lang, gaps: &[Gap], format_time: &dyn Fn(i64) -> Stri
         GapKind::OwnUnit => say!(lang, "gap-own-unit", unit = gap.unit_name),
         GapKind::Separated => say!(lang, "gap-separated", since = format_time(gap.since_ms)),
         GapKind::DroppedTrail => {
-            say!(lang, "gap-dropped-trail", since = format_time(gap.since_ms), until = format_time(gap.until_ms))
+            [dropped_trail_sentence(lang, gap, format_time), say!(lang, "gap-dropped-trail-remedy")].join(" ")
         }
         GapKind::Unspecified => say!(lang, "gap-unknown"),
     };
     gaps.iter().map(sentence).collect()
+}
+
+/// Names a dropped stretch of the audit trail without the operator's remedy, which a patient cannot use.
+pub(crate) fn dropped_trail_sentence(lang: Lang, gap: &Gap, format_time: &dyn Fn(i64) -> String) -> String {
+    say!(lang, "gap-dropped-trail", since = format_time(gap.since_ms), until = format_time(gap.until_ms))
 }

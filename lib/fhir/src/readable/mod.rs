@@ -11,6 +11,7 @@ mod tests;
 mod words;
 
 pub use allergies::AllergyAnswer;
+pub(crate) use gaps::dropped_trail_sentence;
 pub use gaps::gap_sentences;
 pub use medicines::{MEDICINE_KINDS, Medicine};
 pub use patient::{column_key, contacts, describe_death, extra_facts};

@@ -14,7 +14,7 @@ pub struct DroppedStretch {
     pub since: ClusterTime,
     /// The time of the restore or the quorum recovery.
     pub until: ClusterTime,
-    /// The sequence number of the first entry after the stretch.
+    /// The sequence number of the first entry that the recovered cluster added.
     pub next_sequence: u64,
 }
 
@@ -22,6 +22,14 @@ impl DroppedStretch {
     pub(crate) fn gap(self) -> ResponseGap {
         ResponseGap::DroppedTrail { since: self.since, until: self.until }
     }
+}
+
+/// Returns all stretches, oldest first.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn all_stretches(view: &dyn View) -> ViewResult<Vec<DroppedStretch>> {
+    stretches_after(view, ClusterTime::MIN)
 }
 
 /// Returns the stretches that end after `start`, oldest first.

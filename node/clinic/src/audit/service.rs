@@ -1,12 +1,11 @@
 //! The public service that lists and verifies the audit trail.
 
 use super::accesses::{AccessQuery, PAGE_MAX};
-use super::dropped::{DroppedStretch, stretches_after};
+use super::dropped::{DroppedStretch, all_stretches};
 use super::{Audit, convert};
 use crate::audit::trail::AuditFilter;
 use crate::grpc::{PublicServices, caller_of, convert as common};
 use crate::pipeline::Error;
-use plantao_node_rules::ClusterTime;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use plantao_proto::rpc::public::{Reply, call};
@@ -24,7 +23,7 @@ impl rpc::public::AuditService for PublicServices {
         };
         let page = Audit::new(&self.requests).read_audit_page(&actor, filter, message.from_sequence, size).await?;
         let passed = message.from_sequence..if page.next_sequence == 0 { u64::MAX } else { page.next_sequence };
-        let mut dropped = stretches_after(self.requests.view(), ClusterTime::default()).map_err(Error::from)?;
+        let mut dropped = all_stretches(self.requests.view()).map_err(Error::from)?;
         dropped.retain(|stretch| passed.contains(&stretch.next_sequence));
         Ok(v1::ListEntriesResponse {
             as_of,
@@ -37,12 +36,14 @@ impl rpc::public::AuditService for PublicServices {
     async fn verify_trail(&self, request: call::VerifyTrail) -> Reply<v1::VerifyTrailResponse> {
         let (_, (actor, position)) = self.begin_read_as(&caller_of(&request)?, request.get_ref().read.as_ref()).await?;
         let check = Audit::new(&self.requests).verify_audit_trail(&actor, position.index).await?;
+        let dropped = all_stretches(self.requests.view()).map_err(Error::from)?;
         Ok(v1::VerifyTrailResponse {
             as_of: common::position_to_wire(&position, self.requests.node()),
             entries: check.entries,
             whole: check.broken_at == 0,
             broken_at: check.broken_at,
             head: check.head.to_vec().into(),
+            gaps: common::gaps_to_wire(dropped.into_iter().map(DroppedStretch::gap).collect()),
         })
     }
 

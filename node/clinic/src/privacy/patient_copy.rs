@@ -12,6 +12,7 @@
 use super::Privacy;
 use crate::audit::Audit;
 use crate::audit::accesses::{AccessEventWithNames, AccessQuery, PAGE_MAX};
+use crate::audit::dropped::{DroppedStretch, all_stretches};
 use crate::images::Files;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::ResponseGap;
@@ -173,9 +174,10 @@ impl Privacy<'_> {
         let Some(patient) = privacy_case::<CopyRequestRow>(self.view(), number)?.map(|row| row.request.patient) else {
             return Ok(Default::default());
         };
-        let gaps = Records::new(self).gaps_of_chart(patient).await?;
+        let mut gaps = Records::new(self).gaps_of_chart(patient).await?;
         let undecided = OutboxRequests::new(self).pending_warnings(patient)?;
         let duplicates = Records::new(self).allergies_of_duplicates(None, &gaps, &undecided).await?;
+        gaps.extend(all_stretches(self.view())?.into_iter().map(DroppedStretch::gap));
         Ok((gaps, Records::new(self).allergy_denial(patient, &duplicates)?))
     }
 

@@ -89,6 +89,8 @@ pub(super) fn report_json(
     let missing = undocumented_phases(incident, entries)
         .into_iter()
         .map(|phase| json_enum_name(phase.as_str_name(), "INCIDENT_PHASE_"));
+    let stretch = |gap: &v1::Gap| json!({ "since": json_time(gap.since_ms), "until": json_time(gap.until_ms) });
+    let dropped_trail = Vec::from_iter(incident.gaps.iter().map(stretch));
     Ok(json!({
         "controller": text_or_null(&controller), "officer": text_or_null(&officer), "missing": Vec::from_iter(missing),
         "declared_at": json_time(incident.declared_ms), "declaration_due_day": text_or_null(&incident.declaration_due_day),
@@ -97,7 +99,7 @@ pub(super) fn report_json(
         "first_known_at": json_time(row.opening.known_at.min(row.opened.at).millis()), "known_at": json_time(incident.known_ms),
         "due_day": incident.due_day, "authority_told_at": json_time(incident.authority_told_ms),
         "patients_told_at": json_time(incident.patients_told_ms), "no_notice": incident.no_notice,
-        "closed_at": json_time(incident.closed_ms),
+        "closed_at": json_time(incident.closed_ms), "dropped_trail": dropped_trail,
         "entries": entries.iter().map(|one| entry_json(services, one)).collect::<ApiResult<Vec<_>>>()?,
     }))
 }
