@@ -58,6 +58,22 @@ pub(super) async fn recorded_copies_of_medium<'a>(
     }
 }
 
+/// Returns the cluster's records whose last backup went to this destination, and is no longer there. A clone with the same UUID
+/// or, lacking a UUID, at the same path looks alike. `identity` is the result of [`identify_location`].
+pub(super) async fn copies_with_lost_backup<'a>(
+    place: &ArchiveLocation,
+    target: &ArchiveCopy,
+    known: &'a [ArchiveCopy],
+    identity: LocationIdentity,
+) -> Vec<&'a ArchiveCopy> {
+    if matches!(identity, LocationIdentity::Same(_)) {
+        return Vec::new();
+    }
+    let mut copies = recorded_copies_of_medium(place, target, known).await;
+    copies.retain(|copy| !copy.volume.is_empty() || Path::new(&copy.place) == Path::new(&target.place));
+    copies
+}
+
 /// Whether the cluster knows no copy at `target`. An unreadable location counts as new.
 pub(super) async fn is_new_location(target: &ArchiveCopy, known: &[ArchiveCopy]) -> bool {
     let Ok(place) = ArchiveLocation::open(&target.place) else { return true };

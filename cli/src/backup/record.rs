@@ -1,6 +1,7 @@
 //! Records the results of backups and checks in the cluster.
 
 use super::identity::{self, LocationIdentity};
+use super::naming;
 use super::target::unrecorded_copy_at;
 use crate::failure::{Failure, Result};
 use crate::session::Session;
@@ -12,6 +13,15 @@ use plantao_text::text;
 
 /// A copy that was recorded below format level 5 has no kind. This suffix of its path marks a folder.
 const FOLDER_MARK: &str = "/.";
+
+/// How a verified location relates to the cluster's records.
+#[derive(Default)]
+pub(super) struct RecordComparison {
+    /// The names of the copies whose last recorded backup the location should hold, and does not.
+    pub(super) lacks_backup_of: Vec<String>,
+    /// A node that can record a passed check, and the record that describes the location.
+    pub(super) current: Option<(AdminNode, ArchiveCopy)>,
+}
 
 /// Infers a copy's kind from its path, because its stored row may have no kind.
 pub(super) fn infer_copy_kind(copy: &mut ArchiveCopy) {
@@ -57,22 +67,29 @@ pub(super) async fn record_passed_check(
     }
 }
 
-/// Records a `verify` that began at `began_ms` and found no damage. Does nothing if the cluster is unreachable.
-pub(super) async fn record_intact_copy(
-    place: &ArchiveLocation,
-    event: v1::CopyEvent,
-    began_ms: i64,
-    session: &Session,
-) {
-    let Ok(archives) = super::NodeArchives::fetch(session).await else { return };
-    let (node, archive) = archives.most_up_to_date_unit();
-    // The check of a clone says nothing about its original.
-    let identity = identity::identify_location(place, &unrecorded_copy_at(&place.to_string()), &archive.copies).await;
-    let is_this = |copy: &&ArchiveCopy| matches!(identity, Ok(LocationIdentity::Same(id)) if id.to_wire() == copy.id);
-    if let Some(copy) = archive.copies.iter().find(is_this).filter(|_| archive.has_leader) {
-        let repaired_files = 0;
-        record_passed_check(&node, copy, event, began_ms, repaired_files, session).await;
+/// Records a failure for each copy that has lost its last backup, and returns the names of those copies.
+pub(super) async fn record_lost_backups(nodes: &[AdminNode], lost: &[&ArchiveCopy], session: &Session) -> Vec<String> {
+    let mut names = Vec::new();
+    for copy in lost {
+        record_failure(nodes, copy, &damage_failure(), session).await;
+        names.push(naming::display_name(if copy.name.is_empty() { &copy.place } else { &copy.name }, &copy.id));
     }
+    names
+}
+
+/// Compares a location without damaged files with the cluster's records, and records what it has lost. If the cluster is
+/// unreachable, the comparison is empty.
+pub(super) async fn compare_with_cluster(place: &ArchiveLocation, session: &Session) -> Result<RecordComparison> {
+    let Ok(archives) = super::NodeArchives::fetch(session).await else { return Ok(RecordComparison::default()) };
+    let (node, archive) = archives.most_up_to_date_unit();
+    let target = unrecorded_copy_at(&place.to_string());
+    let identity = identity::identify_location(place, &target, &archive.copies).await?;
+    let lost = identity::copies_with_lost_backup(place, &target, &archive.copies, identity).await;
+    let writer = archive.has_leader.then_some(node);
+    let lacks_backup_of = record_lost_backups(writer.as_slice(), &lost, session).await;
+    // The check of a clone says nothing about its original.
+    let is_this = |copy: &&ArchiveCopy| matches!(identity, LocationIdentity::Same(id) if id.to_wire() == copy.id);
+    Ok(RecordComparison { lacks_backup_of, current: writer.zip(archive.copies.iter().find(is_this).cloned()) })
 }
 
 /// Records that this copy is damaged, so that it no longer counts as restorable. Does nothing if the cluster is unreachable.

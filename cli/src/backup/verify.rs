@@ -3,6 +3,7 @@
 //! The replay with the recovery key runs in `plantaod`. The replay must apply the same rules as a restore, and the CLI contains
 //! none of those rules.
 
+use super::record::RecordComparison;
 use super::timelines::{RestorableTimeline, timeline_summaries};
 use super::view::periods_json;
 use super::{LocationArgs, naming, record, timelines};
@@ -60,6 +61,8 @@ pub(super) struct CopyCheck<'a> {
     pub(super) chosen: Option<&'a Timeline>,
     pub(super) depth: CheckDepth,
     pub(super) metadata: CopyMetadata,
+    /// The names of the copies whose last recorded backup is missing here. Empty if the cluster was not asked.
+    pub(super) lacks_backup_of: Vec<String>,
 }
 
 /// The data that a backup copy holds besides its archive.
@@ -106,11 +109,19 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit> {
     // Only the default timeline is the cluster's, so the replay of another timeline is no trial restore.
     let is_trial = matches!(depth, CheckDepth::Replayed(_)) && args.history.is_none();
     let metadata = CopyMetadata::load(&place).await?;
-    let check = CopyCheck { place: place.to_string(), verification: &verification, chosen, depth, metadata };
+    // A copy that has lost its newest head is consistent in itself, so only the cluster's record shows the loss.
+    let RecordComparison { lacks_backup_of, current } = if verification.damaged.is_empty() {
+        Box::pin(record::compare_with_cluster(&place, session)).await?
+    } else {
+        RecordComparison::default()
+    };
+    let place = place.to_string();
+    let check = CopyCheck { place, verification: &verification, chosen, depth, metadata, lacks_backup_of };
     let exit = check.print_report(session)?;
-    if exit == Exit::Done {
+    if let Some((node, copy)) = current.filter(|_| exit == Exit::Done) {
         let event = if is_trial { CopyEvent::TriedWithKey } else { CopyEvent::Read };
-        Box::pin(record::record_intact_copy(&place, event, began_ms, session)).await;
+        let repaired_files = 0;
+        Box::pin(record::record_passed_check(&node, &copy, event, began_ms, repaired_files, session)).await;
     }
     Ok(exit)
 }
@@ -120,8 +131,8 @@ pub(super) async fn check_before_unplugging(place: &ArchiveLocation, session: &S
     let verification = verify_files(place, RecheckDepth::Names, session).await?;
     let chosen = verification.timelines.choose(None).ok();
     let metadata = CopyMetadata::load(place).await?;
-    let depth = CheckDepth::Names;
-    CopyCheck { place: place.to_string(), verification: &verification, chosen, depth, metadata }.print_report(session)
+    let (place, depth, lacks_backup_of) = (place.to_string(), CheckDepth::Names, Vec::new());
+    CopyCheck { place, verification: &verification, chosen, depth, metadata, lacks_backup_of }.print_report(session)
 }
 
 async fn verify_files(place: &ArchiveLocation, recheck: RecheckDepth, session: &Session) -> Result<CopyVerification> {
@@ -171,11 +182,15 @@ impl CopyCheck<'_> {
         reader.adapt_footer_to_location(&mut report, &super::target::unrecorded_copy_at(&self.place));
         session.out.print_report(&report)?;
         Ok(match self.depth {
-            _ if !self.verification.damaged.is_empty() || self.missing_chunks() > 0 => Exit::Integrity,
+            _ if !self.is_whole() => Exit::Integrity,
             CheckDepth::ReplayFailed(exit) => exit,
             CheckDepth::Content if self.chosen.is_none() => Exit::Degraded,
             CheckDepth::Names | CheckDepth::Content | CheckDepth::Replayed(_) => Exit::Done,
         })
+    }
+
+    fn is_whole(&self) -> bool {
+        self.verification.damaged.is_empty() && self.missing_chunks() == 0 && self.lacks_backup_of.is_empty()
     }
 
     fn missing_chunks(&self) -> u64 {
@@ -203,6 +218,7 @@ impl CopyCheck<'_> {
             files: u64 = *files,
             damaged: &[String] = damaged,
             missing_chunks: u64 = self.missing_chunks(),
+            lacks_backup_of: &[String] = &self.lacks_backup_of,
             branches: Vec<Object> = timelines::timelines_json(timelines.restorable_branches()),
             restore: Option<Object> = timeline.as_ref().map(RestorableTimeline::to_json),
             replay: Option<Object> = replay,
@@ -230,9 +246,12 @@ impl CopyCheck<'_> {
         };
         lines.extend(timeline.is_none().then(|| say!(lang, "backup-choose-with-flag", place)));
         lines.extend(damaged.iter().take(DAMAGED_FILES_SHOWN_MAX).cloned());
-        let is_whole = damaged.is_empty() && chunks == 0;
+        let is_whole = self.is_whole();
         lines.push(match self.depth {
             _ if !damaged.is_empty() => say!(lang, "backup-damaged", files = damaged.len(), place),
+            _ if !self.lacks_backup_of.is_empty() => {
+                say!(lang, "backup-backup-lost", name = &self.lacks_backup_of.join(", "))
+            }
             _ if chunks > 0 => say!(lang, "backup-lacks-images", chunks, place),
             CheckDepth::Names => say!(lang, "backup-safe-to-unplug"),
             _ => say!(lang, "backup-intact", files = *files),

@@ -393,6 +393,7 @@ pub(crate) mod samples {
             chosen,
             depth: CheckDepth::Content,
             metadata: CopyMetadata::default(),
+            lacks_backup_of: Vec::new(),
         }
         .report(&Formatter { lang, zone: &zone() })
     }

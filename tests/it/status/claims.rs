@@ -154,6 +154,13 @@ fn a_copy_that_a_check_found_damaged_does_not_count_until_it_is_repaired() {
     wait_for_claim(&site, "restorable", &["fails"]);
     site.run(OFFICE, "plantao backup attach $PWD/copia --folder && plantao backup verify copia");
     wait_for_claim(&site, "restorable", &["holds"]);
+
+    // An older clone says nothing about its original. In the original's place, it is a copy that has lost its last backup.
+    site.run(OFFICE, "cp -a copia antiga && plantao unit add nova --name 'Unidade Nova'");
+    site.run(OFFICE, "plantao backup attach $PWD/copia --folder && plantao backup verify antiga");
+    site.run(OFFICE, "rm -r copia && mv antiga copia");
+    site.repeat_until(OFFICE, "plantao backup verify copia", 9, "não tem o último backup");
+    wait_for_claim(&site, "restorable", &["fails"]);
 }
 
 #[test]

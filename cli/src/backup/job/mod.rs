@@ -166,12 +166,11 @@ pub(super) async fn run_backup(
         if let LocationIdentity::Same(id) = identity {
             tracked = Vec::from_iter(known_copies.iter().find(|copy| copy.id == id.to_wire()));
         } else {
-            // Either this disk has lost the backup that was recorded for its file system, or that backup is on a clone.
-            for lost in tracked.iter().filter(|copy| !copy.volume.is_empty()) {
-                record::record_failure(&writers, lost, &record::damage_failure(), session).await;
-                session.warn(text!("backup-backup-lost", name = naming::display_name(&lost.name, &lost.id)));
-            }
             tracked.retain(|copy| copy.kind() == CopyKind::Bucket);
+        }
+        let lost = identity::copies_with_lost_backup(&place, &job.target, known_copies, identity).await;
+        for name in record::record_lost_backups(&writers, &lost, session).await {
+            session.warn(text!("backup-backup-lost", name));
         }
         // A clone carries another disk's record of verified files, and damage may lie in a quarter that is not due for rereading.
         let is_suspect = identity == LocationIdentity::Duplicate || tracked.iter().copied().any(record::is_damaged);
