@@ -7,8 +7,30 @@ use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
 use plantao_test_harness::site::{RunningCommand, SimulatedSite};
 use plantao_test_needs::{has_python, skip};
 use serde_json::Value;
+use std::path::PathBuf;
+use std::process::Command;
 
 const BACK_UP: &str = "plantao backup attach /media/cofre/plantao";
+
+/// Makes the site's `/media` a shared mount until the value is dropped. Every `ip netns exec` of another test copies all mounts.
+/// Below a private mount, that copy outlives our `umount`, and keeps the loop device attached after the disk was "unplugged".
+struct SharedMedia {
+    path: PathBuf,
+}
+
+impl SharedMedia {
+    /// Ignores a failure, because a test that may not mount skips itself.
+    fn mount(site: &SimulatedSite) -> Self {
+        site.spawn("centro", "mkdir -p /media/ && mount --bind --make-shared /media/ /media/").wait_for_exit_code();
+        Self { path: site.path("media") }
+    }
+}
+
+impl Drop for SharedMedia {
+    fn drop(&mut self) {
+        let _ = Command::new("umount").arg("--lazy").arg(&self.path).output();
+    }
+}
 
 /// One USB port: a loop device that takes one image at a time.
 struct UsbPort<'a> {
@@ -83,6 +105,7 @@ fn a_backup_goes_only_to_a_known_disk() {
         return;
     }
     let mut site = SimulatedSite::new();
+    let _media = SharedMedia::mount(&site);
     let prepare = "mkdir -p /media/cofre && for disk in a b foreign; do truncate -s 24M $disk && mkfs.ext4 -q $disk; done \
                    && command -v curl && mount -o loop a /media/cofre && umount /media/cofre";
     if let (1.., why) = site.spawn("centro", prepare).wait_for_exit_code() {
@@ -135,6 +158,7 @@ fn a_backup_goes_only_to_a_known_disk() {
 #[test]
 fn damaged_backup_disk_stops_counting_as_restorable() {
     let mut site = SimulatedSite::new();
+    let _media = SharedMedia::mount(&site);
     let prepare = "mkdir -p /media/cofre && truncate -s 25M a && mkfs.ext4 -q a && mount -o loop a /media/cofre && umount /media/cofre";
     if let (1.., why) = site.spawn("centro", prepare).wait_for_exit_code() {
         return skip(&format!("no ext4 disk can be mounted here: {why}"));
