@@ -686,9 +686,9 @@ code-DRILL_FAILED = a restore drill failed
     .fix = plantao drill list shows why; remove the cause and run the drill again
     .why = the test restore did not finish, or its result differed from the live data. A real restore could fail in the same way.
 
-code-COPY_FAILED = the last backup to a disk or bucket failed
+code-COPY_FAILED = the last backup or check of a disk or bucket failed
     .fix = run plantao backup attach for that copy to see why, and remove the cause
-    .why = the backup command reported an error, such as a full or unplugged disk or an unreachable bucket. That copy lacks the newest data.
+    .why = the backup command reported an error, such as a full or unplugged disk or an unreachable bucket, or a check found damaged or lost files. That copy may not restore the newest data.
 
 code-BUCKET_LATE = a bucket was not updated for almost two days
     .fix = check the timer that runs plantao backup attach each day; if the bucket is out of use, plantao backup forget ID

@@ -66,7 +66,7 @@ finding-operators-locked-in = every operator's access is on a server with a lock
 ## monitoring/backups.rs
 
 finding-no-copy = no backup was made
-finding-copy-failed = the last backup to { $place } failed with PLT-{ $code }
+finding-copy-failed = the last backup or check of { $place } failed with PLT-{ $code }
     .fix = run plantao backup attach for this copy to see why, and remove the cause
 finding-copy-late = the copy { $place } was last updated { $days } days ago
     .fix = plug it in and run plantao backup attach DIR; plantao backup status lists all copies
@@ -579,8 +579,8 @@ finding-other-secrets = a key rotation does not change the root of the certifica
     .fix = plantao pki rotate-ca start, then switch and finish, and renew the certificates of programs and operators on the way; change the password and the keys at their providers, and enter the password with plantao notice set
 finding-former-recovery-key = the copy { $copy } still needs a former recovery key
     .fix = keep that recovery key until you have updated the copy: plantao backup attach { $place }
-finding-unknown-recovery-key = the restored cluster does not know which recovery key the copy { $copy } needs
-    .fix = keep all recovery keys; see which it is with plantao backup verify { $place }, and update the copy: plantao backup attach { $place }
+finding-unknown-recovery-key = the copy { $copy } is from before the restore, and may need a former recovery key
+    .fix = keep all recovery keys until you have updated the copy: plantao backup attach { $place }; only the copy itself shows which key it needs: plantao backup verify { $place }
 finding-new-certificates = after plantaod setup --restore, no earlier certificate is valid: the clinic's programs and browsers need new ones
     .fix = see the earlier ones in plantao pki list, and issue a new one for each program: plantao pki issue --name NAME --role integration --out NEW_DIR; install the new root of the unit's web app in each browser
 finding-former-keys = if the clinic changed its keys after the restored backup, the cluster has the former keys and recovery key again

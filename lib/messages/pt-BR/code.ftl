@@ -702,9 +702,9 @@ code-DRILL_FAILED = um simulado não recuperou os dados
     .fix = veja o motivo com plantao drill list, corrija e repita o simulado
     .why = a restauração de teste não terminou, ou o resultado não bate com os dados em uso. Uma restauração de verdade pode falhar do mesmo jeito.
 
-code-COPY_FAILED = o último backup em um disco ou bucket falhou
+code-COPY_FAILED = o último backup ou a última conferência de um disco ou bucket falhou
     .fix = execute plantao backup attach para essa cópia, veja o motivo e corrija-o
-    .why = o comando de backup terminou com erro, como disco cheio ou desconectado, ou bucket inacessível. Essa cópia está sem os dados mais recentes.
+    .why = o comando de backup terminou com erro, como disco cheio ou desconectado, ou bucket inacessível, ou uma conferência achou arquivos danificados ou perdidos. Essa cópia pode não restaurar os dados mais recentes.
 
 code-BUCKET_LATE = um bucket não é atualizado há quase dois dias
     .fix = confira o timer que executa plantao backup attach todo dia; se o bucket saiu de uso, plantao backup forget ID

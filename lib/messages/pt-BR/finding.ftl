@@ -66,7 +66,7 @@ finding-operators-locked-in = todo acesso de operador está em um servidor com t
 ## monitoring/backups.rs
 
 finding-no-copy = nenhum backup foi feito
-finding-copy-failed = o último backup em { $place } falhou com o erro PLT-{ $code }
+finding-copy-failed = o último backup ou a última conferência de { $place } falhou com o erro PLT-{ $code }
     .fix = execute plantao backup attach para essa cópia, veja o motivo e corrija-o
 finding-copy-late = a cópia { $place } não é atualizada há { $days } dias
     .fix = conecte o disco e execute plantao backup attach DIR; se ele saiu de uso, plantao backup forget ID
@@ -579,8 +579,8 @@ finding-other-secrets = a troca de chaves não muda a raiz dos certificados, a s
     .fix = plantao pki rotate-ca start, depois switch e finish, renovando no caminho os certificados de programas e operadores; troque a senha e as chaves nos provedores, e informe a senha com plantao notice set
 finding-former-recovery-key = a cópia { $copy } ainda depende de uma chave de recuperação antiga
     .fix = guarde essa chave até atualizar a cópia: plantao backup attach { $place }
-finding-unknown-recovery-key = o cluster restaurado não sabe de qual chave de recuperação a cópia { $copy } depende
-    .fix = guarde todas as chaves de recuperação; veja qual é com plantao backup verify { $place }, e atualize a cópia: plantao backup attach { $place }
+finding-unknown-recovery-key = a cópia { $copy } é de antes da restauração, e pode depender de uma chave de recuperação anterior
+    .fix = guarde todas as chaves de recuperação até atualizar a cópia: plantao backup attach { $place }; só a própria cópia mostra de qual chave depende: plantao backup verify { $place }
 finding-new-certificates = depois de plantaod setup --restore, nenhum certificado antigo vale: os programas e os navegadores da clínica precisam de novos
     .fix = veja os antigos em plantao pki list, e emita outro para cada programa: plantao pki issue --name NOME --role integration --out PASTA_NOVA; em cada navegador, instale a nova raiz do sistema web da unidade
 finding-former-keys = se a clínica trocou as chaves depois do backup restaurado, o cluster voltou às chaves antigas, inclusive à de recuperação

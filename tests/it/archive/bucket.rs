@@ -101,7 +101,7 @@ pub(crate) async fn backup_to_a_bucket_with_object_lock_works(clinic: &BackupFix
     let began_ms = unix_ms(SystemTime::now());
     assert_prints(0, "segredo", attach, "A cópia está em dia");
     assert_prints(1, "errado", attach, "PLT-9080");
-    clinic.wait_for_status_text("o último backup em s3://cofre/rede falhou").await;
+    clinic.wait_for_status_text("conferência de s3://cofre/rede falhou").await;
     clinic.add_records(20).await;
     let attached = assert_prints(0, "segredo", attach, "A cópia está em dia");
     assert!(attached.matches("aviso").count() == 1 && attached.contains("retenção padrão para 60 dias"), "{attached}");

@@ -51,7 +51,7 @@ fn backup_row<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) ->
     let records = (if is_late { "warn" } else { "good" }, until);
     let images = if backup.missing_chunks > 0 { ("warn", "incompletas".to_owned()) } else { records.clone() };
     let next = match backup {
-        v1::ProtectionBackup { failed: true, .. } => ("bad", "o último backup falhou".to_owned()),
+        v1::ProtectionBackup { failed: true, .. } => ("bad", "o backup ou a conferência falhou".to_owned()),
         _ if is_late => ("warn", format!("atrasada desde {}", zone.format_short_day(backup.due_ms))),
         v1::ProtectionBackup { plugged_in: true, .. } => ("warn", "continua conectado".to_owned()),
         v1::ProtectionBackup { tried_ms: 0, folder: false, .. } => ("warn", "falta restaurar em teste".to_owned()),
