@@ -108,6 +108,20 @@ assert(JSON.parse((await app.send("GET", `Binary/${picture.id}?_format=json`)).t
 const exam = (name) => file(ana, "exame.dcm", "application/dicom", Buffer.concat([Buffer.alloc(128), Buffer.from(`DICM\x10\0\x10\0PN\x0a\0${name}`)]));
 assert.equal((await app.create(exam("DIAS^RUI  "), 422)).issue[0].details.coding[0].code, "PLT-9122");
 await app.create(exam("PRADO^ANA "));
+const attached = (name) => exam(name).content[0].attachment;
+const examReport = (whose, name) => ({ resourceType: "DiagnosticReport", status: "final", code: { text: "Raio X" }, subject: to(whose), presentedForm: [attached(name)] });
+const ownReport = await app.create(examReport(ana, "PRADO^ANA "));
+await app.put({ ...ownReport, presentedForm: [attached("DIAS^RUI  ")] }, 422);
+for (const resource of [
+  examReport(ana, "DIAS^RUI  "),
+  { ...consent(ana), sourceAttachment: attached("DIAS^RUI  ") },
+  patient("Eva", "Luz", { photo: [attached("DIAS^RUI  ")] }),
+  bundle("transaction", [entry(examReport(fullUrl, "DIAS^RUI  ")), entry(patient("Eva", "Luz"), { fullUrl })]),
+]) {
+  const refusal = await app.expect(422, "POST", resource.entry ? "" : resource.resourceType, resource);
+  assert.equal(refusal.issue[0].details.coding[0].code, "PLT-9122", resource.resourceType);
+}
+await app.put({ ...ownReport, status: "entered-in-error", presentedForm: [attached("DIAS^RUI  ")] });
 
 // No route exceeds a role or a unit.
 const workstation = await new Program("Recepção").admit({ perfil: "reception" });

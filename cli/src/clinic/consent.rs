@@ -114,11 +114,10 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             let unit = ids::resolve_unit(&cluster, &args.unit).await?;
             let patient = ids::resolve_patient(&cluster, &args.patient).await?;
             let client = cluster.client().for_related_files();
-            let inline = small
-                .zip(document.as_deref())
-                .and_then(|(path, content)| DocumentFile::from_inline_image(path, content));
-            if let Some(inline) = inline {
-                inline.check(session, &client, Some(patient)).await?;
+            let inline =
+                small.zip(document.as_deref()).map(|(path, content)| DocumentFile::embedded_in(path, content, &[]));
+            for image in inline.unwrap_or_default() {
+                image.check(session, &client, Some(patient)).await?;
             }
             for (_, form_file) in &terms {
                 form_file.check(session, &client, Some(patient)).await?;

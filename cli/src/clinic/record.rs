@@ -163,8 +163,9 @@ async fn add_record(args: AddArgs, session: &Session) -> Result<Exit> {
     let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
     let unit = ids::resolve_unit(&cluster, &args.unit).await?;
     let patient = ids::resolve_patient(&cluster, &args.patient).await?;
-    if let Some(image) = DocumentFile::from_inline_image(&args.document, &document) {
-        image.check(session, cluster.client(), Some(patient)).await?;
+    let client = cluster.client().for_related_files();
+    for image in DocumentFile::embedded_in(&args.document, &document, &[]) {
+        image.check(session, &client, Some(patient)).await?;
     }
     let header = session.write_header(&args.write)?;
     let object = header.new_object_id(Phrase("record"), LabelKind::Record, args.id.as_deref())?;
@@ -185,11 +186,16 @@ async fn amend_record(args: AmendArgs, session: &Session) -> Result<Exit> {
     let cluster = session.cluster()?;
     let object = parse_record_id(&args.record)?;
     let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
-    if let Some(image) = DocumentFile::from_inline_image(&args.document, &document) {
-        let head = cluster.record(object, 0).await?.head.unwrap_or_default();
+    // Reading the record is audited, so it happens only if there is an image to check.
+    if !DocumentFile::embedded_in(&args.document, &document, &[]).is_empty() {
+        let stored = cluster.record(object, 0).await?;
+        let head = stored.head.unwrap_or_default();
         let patient =
             Id::from_wire(&head.patient_id).map_err(|_| Failure::bad_response(Phrase("cli-id-missing-in-answer")))?;
-        image.check(session, cluster.client(), Some(patient)).await?;
+        let client = cluster.client().for_related_files();
+        for image in DocumentFile::embedded_in(&args.document, &document, &stored.document) {
+            image.check(session, &client, Some(patient)).await?;
+        }
     }
     let header = session.write_header(&args.write)?;
     let request = AmendRecordRequest {

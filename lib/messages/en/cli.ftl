@@ -129,7 +129,11 @@ cli-how-to-check =
     }
 cli-held-by = held by appointment { $holder }
 cli-images-put = { $images } stored, { $unchanged } were there already; { $rate } MB/s
-cli-images-read-back = { $endpoint }: { $images } images read back, all with the SHA-256 of the file.
+cli-images-read-back =
+    { $endpoint }: { $images ->
+        [1] 1 file read back, with the SHA-256 of its original.
+       *[other] { $images } files read back, all with the SHA-256 of their originals.
+    }
 cli-no-image = ▲ { $path }: not an image, left out → pass this file by name to see why
 cli-off-site-awaited =
     { $late ->

@@ -24,7 +24,11 @@ request-read-other-secret = the recovery key does not open this archive: the clu
 request-write-input = the log or the database cannot be read
 request-write-rotated = the cluster has rotated its keys, so this series has ended
 request-write-no-space = the disk is nearly full
-request-keys-of-patients = the keys of { $lost } patients
+request-keys-of-patients =
+    { $lost ->
+        [1] the keys of 1 patient
+       *[other] the keys of { $lost } patients
+    }
 request-changes-after = the changes after { TIME($time) } (entry { $index })
 request-links-bulk-allows-no-transfer = links.bulk allows no transfer at this hour
 request-fetch-state = the state of this node cannot be read

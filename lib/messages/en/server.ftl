@@ -105,8 +105,16 @@ server-unit-missing = a unit is missing
 server-control-room-no-port = the control room has no port
 server-cannot-read-conflicting-bookings = cannot read the conflicting bookings
 server-erasures-known-up = erasures are known up to { TIME($until) }; if the clinic erased patients later, add the newest list with --erasures
-server-patients-hidden = { $hidden } patients are hidden, because they are on an erasure list that this recovery key cannot verify
-server-patients-who-erased-later-stay = { $erased } patients who were erased later stay erased
+server-patients-hidden =
+    { $hidden ->
+        [1] 1 patient is
+       *[other] { $hidden } patients are
+    } hidden, because they are on an erasure list that this recovery key cannot verify
+server-patients-who-erased-later-stay =
+    { $erased ->
+        [1] 1 patient who was erased later stays erased
+       *[other] { $erased } patients who were erased later stay erased
+    }
 server-version-missing = a version is missing
 server-patient-missing = the patient is missing
 server-period-in-several-timelines = after a restore or a quorum recovery, this copy holds the period in several timelines, and one alone may lack patients. Repeat the command with each of these flags and a new --out, and join the lists: { $flags }
@@ -133,14 +141,22 @@ server-copy-no-backups-of-computer = this copy has no backups of that computer; 
 server-copy-knows-no-login = this copy knows no login, certificate or id { $typed }: check the spelling, or use a newer copy
 server-several-identities-called = several identities are called { $typed }; give one or more of these: { $names }
 server-lost = lost: { $what }
-server-files-missing = { $count } files are missing, whose loss was accepted earlier
+server-files-missing =
+    { $count ->
+        [1] 1 file is
+       *[other] { $count } files are
+    } missing, whose loss was accepted earlier
 server-left-out = left out: passwords, keys, settings, legal holds, the data protection officer's files, and what clinicians dismissed
 server-earlier-versions-left-out = earlier versions are left out; --versions writes them
 server-backups-of-computers-left-out = backups of computers are left out; --computer writes one of: { $computers }
 server-items-imports-held-back = { $held_items } items that imports held back are in held.ndjson, and in no chart
 server-open-pending-items-in-pending = { $pending_items } open pending items are in pending.ndjson, and in no chart or agenda
 server-numbers-of-imported-patients = the numbers of { $without_label } imported patients were not found: check the next import of their source with --dry-run
-server-patients-erased-or-no-key = { $erased_patients } patients are erased or have no key, and are left out
+server-patients-erased-or-no-key =
+    { $erased_patients ->
+        [1] 1 patient is erased or has no key, and is left out
+       *[other] { $erased_patients } patients are erased or have no key, and are left out
+    }
 server-entries-of-audit-trail = { $trail_entries } entries of the audit trail are in trail.ndjson, and the people in people.ndjson
 server-documents-written =
     { $documents } documents written to { $out }
@@ -294,7 +310,11 @@ server-files-of-computers-backups = { $unfinished } files of computers' backups 
 server-warning-requests-of-provisional-work =
     warning: { $count } requests of provisional work are only in the outbox of { $place }, and are left out
     keep that directory, and once a unit's node runs, deliver them with plantao outbox import { $place }
-server-patients-no-key-and-unreadable = { $lost_keys } patients have no key and are unreadable
+server-patients-no-key-and-unreadable =
+    { $lost_keys ->
+        [1] 1 patient has no key and is unreadable
+       *[other] { $lost_keys } patients have no key and are unreadable
+    }
 server-damaged-path = damaged: { $path }
 server-images-of-mib = images: { $bytes } of { $total } MiB
 server-of-image = { $chunk } of image { $id }
@@ -406,16 +426,28 @@ server-archive-of-cluster = this archive is of the cluster { $network }, not { $
 server-node-only-server-of-restored = this is node { $node } ({ $name }), the only server of the restored cluster until you add the others
 server-e-mail-held = e-mail is held; if this is the real cluster and no rehearsal: plantao todo done real-cluster
 server-e-mail-off-in-restored = e-mail is off in the restored cluster
-server-images-incomplete-on-copy = { $absent } images are incomplete on this copy: look for another disk or bucket
+server-images-incomplete-on-copy =
+    { $absent ->
+        [1] 1 file is
+       *[other] { $absent } files are
+    } incomplete on this copy: look for another disk or bucket
 server-images-and-computers-backups-still =
     the images and the computers' backups are still on the copy: once the node runs, bring them with
     plantao backup restore-images { TIME($from) }
 server-archived-list-of-revoked-certificates =
     the archived list of revoked certificates was not installed: { $error }
     if you kept the old CA, run `plantao pki crl --push` after the start
-server-revoked-certificates-stay-revoked = { $count } revoked certificates stay revoked
+server-revoked-certificates-stay-revoked =
+    { $count ->
+        [1] 1 revoked certificate stays revoked
+       *[other] { $count } revoked certificates stay revoked
+    }
 server-if-clinic-changed-keys-after = if the clinic changed its keys after { $newest }, this cluster has the former keys and recovery key again: run plantao keys rotate
-server-consents-revoked-since-then-stay = { $consents } consents revoked since then stay revoked
+server-consents-revoked-since-then-stay =
+    { $consents ->
+        [1] 1 consent revoked since then stays revoked
+       *[other] { $consents } consents revoked since then stay revoked
+    }
 server-backups-of-computers-computers = backups of computers: { $computers }
 server-cluster-restored-up-to-change = cluster { $cluster_name } is restored up to its change of { TIME($time) } (entry { TIME($index) })
 server-next-plantaod-run-then-plantao = next: plantaod run; then plantao member add NAME for each other server

@@ -26,7 +26,23 @@ store-identity-write = cannot write the node's identity
 store-identity-read = cannot read the node's identity
 store-lock-io = cannot lock { $path }
 store-lock-held = the data directory is in use by another process, which holds { $path }
-store-patients-bookings-records-consents-images = { $patients } patients, { $bookings } bookings, { $records } records, { $consents } consents, { $images } images
+store-patients-bookings-records-consents-images =
+    { $patients ->
+        [1] 1 patient
+       *[other] { $patients } patients
+    }, { $bookings ->
+        [1] 1 booking
+       *[other] { $bookings } bookings
+    }, { $records ->
+        [1] 1 record
+       *[other] { $records } records
+    }, { $consents ->
+        [1] 1 consent
+       *[other] { $consents } consents
+    }, { $images ->
+        [1] 1 image or document
+       *[other] { $images } images and documents
+    }
 store-open-wal-io = cannot open the raft log in { $directory }
 store-open-wal-no-watermark = the raft log in { $directory } has no valid watermark, so nobody can tell whether its end is missing: the node must not vote with it; join with an empty data directory under a fresh id
 store-watermark-write = cannot write the watermark { $path }

@@ -159,10 +159,10 @@ cli-images-put =
        *[other] imagens guardadas
     }, { $unchanged } já estavam no cluster; { $rate } MB/s
 cli-images-read-back =
-    { $endpoint }: { $images } { $images ->
-        [1] imagem
-       *[other] imagens
-    } conferidas, todas iguais ao arquivo (SHA-256).
+    { $endpoint }: { $images ->
+        [1] 1 arquivo conferido, igual ao original (SHA-256).
+       *[other] { $images } arquivos conferidos, todos iguais aos originais (SHA-256).
+    }
 cli-no-image = ▲ { $path }: não é uma imagem e ficou de fora → para saber por quê, informe o nome do arquivo
 cli-off-site-awaited =
     { $late ->

@@ -24,7 +24,11 @@ request-read-other-secret = a chave de recuperação não abre este backup: o cl
 request-write-input = não foi possível ler o log ou os dados
 request-write-rotated = o cluster trocou as chaves, então esta série do backup terminou
 request-write-no-space = o disco está quase cheio
-request-keys-of-patients = as chaves de { $lost } pacientes
+request-keys-of-patients =
+    { $lost ->
+        [1] as chaves de 1 paciente
+       *[other] as chaves de { $lost } pacientes
+    }
 request-changes-after = as alterações depois de { TIME($time) } (alteração { $index })
 request-links-bulk-allows-no-transfer = links.bulk não permite transferências neste horário
 request-fetch-state = este nó não consegue ler os próprios dados

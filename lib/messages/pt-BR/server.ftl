@@ -138,14 +138,22 @@ server-copy-no-backups-of-computer = esta cópia não tem backups desse computad
 server-copy-knows-no-login = esta cópia não conhece o usuário, certificado ou id { $typed }: confira a grafia, ou use uma cópia mais recente
 server-several-identities-called = várias identidades se chamam { $typed }; informe uma ou mais destas: { $names }
 server-lost = perdido: { $what }
-server-files-missing = faltam { $count } arquivos, cuja perda já tinha sido aceita
+server-files-missing =
+    { $count ->
+        [1] falta 1 arquivo
+       *[other] faltam { $count } arquivos
+    }, cuja perda já tinha sido aceita
 server-left-out = ficaram de fora: senhas, chaves, configurações, bloqueios legais, os registros do encarregado e o que os profissionais descartaram
 server-earlier-versions-left-out = as versões anteriores ficaram de fora; --versions as grava
 server-backups-of-computers-left-out = os backups de computadores ficaram de fora; --computer grava um destes: { $computers }
 server-items-imports-held-back = { $held_items } itens retidos por importações estão em held.ndjson, e em nenhum prontuário
 server-open-pending-items-in-pending = { $pending_items } pendências abertas estão em pending.ndjson, e em nenhum prontuário ou agenda
 server-numbers-of-imported-patients = os códigos de { $without_label } pacientes importados não foram achados: confira a próxima importação da origem deles com --dry-run
-server-patients-erased-or-no-key = { $erased_patients } pacientes foram eliminados ou estão sem chave, e ficaram de fora
+server-patients-erased-or-no-key =
+    { $erased_patients ->
+        [1] 1 paciente foi eliminado ou está sem chave, e ficou de fora
+       *[other] { $erased_patients } pacientes foram eliminados ou estão sem chave, e ficaram de fora
+    }
 server-entries-of-audit-trail = { $trail_entries } entradas da trilha de auditoria estão em trail.ndjson, e as pessoas em people.ndjson
 server-documents-written =
     { $documents } documentos gravados em { $out }
@@ -299,7 +307,11 @@ server-files-of-computers-backups = { $unfinished } arquivos de backups de compu
 server-warning-requests-of-provisional-work =
     atenção: { $count } pedidos de trabalho provisório estão só na caixa de saída de { $place }, e ficaram de fora
     guarde essa pasta e, quando o nó de uma unidade estiver no ar, entregue-os com plantao outbox import { $place }
-server-patients-no-key-and-unreadable = { $lost_keys } pacientes estão sem chave e ilegíveis
+server-patients-no-key-and-unreadable =
+    { $lost_keys ->
+        [1] 1 paciente está sem chave e ilegível
+       *[other] { $lost_keys } pacientes estão sem chave e ilegíveis
+    }
 server-damaged-path = danificado: { $path }
 server-images-of-mib = imagens: { $bytes } de { $total } MiB
 server-of-image = { $chunk } da imagem { $id }
@@ -411,16 +423,28 @@ server-archive-of-cluster = este backup é do cluster { $network }, e não de { 
 server-node-only-server-of-restored = este é o nó { $node } ({ $name }), o único servidor do cluster restaurado até você adicionar os outros
 server-e-mail-held = o e-mail está retido; se este é o cluster de verdade, e não um ensaio: plantao todo done real-cluster
 server-e-mail-off-in-restored = o e-mail está desligado no cluster restaurado
-server-images-incomplete-on-copy = { $absent } imagens não estão inteiras nesta cópia: procure outro disco ou bucket
+server-images-incomplete-on-copy =
+    { $absent ->
+        [1] 1 arquivo não está inteiro
+       *[other] { $absent } arquivos não estão inteiros
+    } nesta cópia: procure outro disco ou bucket
 server-images-and-computers-backups-still =
     as imagens e os backups dos computadores ainda estão na cópia: com o nó em funcionamento, traga-os com
     plantao backup restore-images { TIME($from) }
 server-archived-list-of-revoked-certificates =
     a lista de certificados revogados do backup não foi instalada: { $error }
     se você manteve a autoridade certificadora antiga, execute `plantao pki crl --push` depois de iniciar o nó
-server-revoked-certificates-stay-revoked = { $count } certificados continuam revogados
+server-revoked-certificates-stay-revoked =
+    { $count ->
+        [1] 1 certificado continua revogado
+       *[other] { $count } certificados continuam revogados
+    }
 server-if-clinic-changed-keys-after = se a clínica trocou as chaves depois de { $newest }, este cluster voltou às chaves e à chave de recuperação anteriores: execute plantao keys rotate
-server-consents-revoked-since-then-stay = { $consents } consentimentos revogados depois continuam revogados
+server-consents-revoked-since-then-stay =
+    { $consents ->
+        [1] 1 consentimento revogado depois continua revogado
+       *[other] { $consents } consentimentos revogados depois continuam revogados
+    }
 server-backups-of-computers-computers = backups de computadores: { $computers }
 server-cluster-restored-up-to-change = cluster { $cluster_name } restaurado até { TIME($time) } (alteração { TIME($index) })
 server-next-plantaod-run-then-plantao = próximos passos: plantaod run; depois plantao member add NOME para cada outro servidor

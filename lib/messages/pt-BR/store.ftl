@@ -26,7 +26,23 @@ store-identity-write = não foi possível gravar a identidade do nó
 store-identity-read = não foi possível ler a identidade do nó
 store-lock-io = não foi possível bloquear { $path }
 store-lock-held = outro processo está usando o diretório de dados e mantém { $path } bloqueado
-store-patients-bookings-records-consents-images = { $patients } pacientes, { $bookings } agendamentos, { $records } registros, { $consents } consentimentos, { $images } imagens
+store-patients-bookings-records-consents-images =
+    { $patients ->
+        [1] 1 paciente
+       *[other] { $patients } pacientes
+    }, { $bookings ->
+        [1] 1 agendamento
+       *[other] { $bookings } agendamentos
+    }, { $records ->
+        [1] 1 registro
+       *[other] { $records } registros
+    }, { $consents ->
+        [1] 1 consentimento
+       *[other] { $consents } consentimentos
+    }, { $images ->
+        [1] 1 imagem ou documento
+       *[other] { $images } imagens e documentos
+    }
 store-open-wal-io = não foi possível abrir o log do Raft em { $directory }
 store-open-wal-no-watermark = o log do Raft em { $directory } está sem um arquivo watermark válido, então não há como saber se falta o final dele: o nó não pode votar com esse log; entre de novo com um diretório de dados vazio e um id novo
 store-watermark-write = não foi possível gravar o arquivo watermark { $path }

@@ -113,8 +113,8 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     }
     // No erasure list names the key, so it counts as lost.
     let extract = "plantaod extract --from apagado --recovery-file papel.txt";
-    clinic.assert_prints(9, &format!("{extract} --out recusado"), "the keys of 1 patients");
-    clinic.assert_prints(0, &format!("{extract} --accept-loss --out sem-uma"), "1 patients have no key");
+    clinic.assert_prints(9, &format!("{extract} --out recusado"), "the keys of 1 patient");
+    clinic.assert_prints(0, &format!("{extract} --accept-loss --out sem-uma"), "1 patient has no key");
     clinic.run_expecting(
         1,
         &format!(

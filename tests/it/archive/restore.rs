@@ -132,7 +132,7 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
     );
 
     let extract = format!("plantaod extract --from disco --recovery-file papel.txt --at {at} --out antes-do-ataque");
-    clinic.assert_prints(0, &extract, "1 consents revoked since then stay revoked");
+    clinic.assert_prints(0, &extract, "1 consent revoked since then stays revoked");
     clinic.run_expecting(0, &format!("grep {consent} antes-do-ataque/records.ndjson | grep -q inactive"));
 
     let restored = clinic.run_json(0, &clinic.restore_command("centro/data", &format!("--from disco --at {at}")));

@@ -19,7 +19,6 @@ use plantao_client::images::{
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
 use plantao_text::{Phrase, code};
-use prost::bytes::Bytes;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -70,11 +69,10 @@ impl DocumentFile {
         Ok(Self { path: path.to_owned(), source, changed_ms: modified_ms(&metadata) })
     }
 
-    /// Wraps the content of a record or a consent for [`Self::check`], because no upload checks such content. Returns `None` unless
-    /// the content is an image.
-    pub(crate) fn from_inline_image(path: &Path, content: &[u8]) -> Option<Self> {
-        images::detect(content)?;
-        Some(Self { path: path.to_owned(), source: Arc::new(Bytes::copy_from_slice(content)), changed_ms: 0 })
+    /// Wraps the [`images::embedded_images`] of a record or a consent for [`Self::check`].
+    pub(crate) fn embedded_in(path: &Path, content: &[u8], stored: &[u8]) -> Vec<Self> {
+        let sources = images::embedded_images(content, stored).into_iter();
+        sources.map(|source| Self { path: path.to_owned(), source, changed_ms: 0 }).collect()
     }
 
     /// Asks the client library whether the file may be stored, and warns if its header does not confirm the patient.

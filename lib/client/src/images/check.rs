@@ -58,7 +58,8 @@ impl From<CheckError> for PutError {
 
 impl Cluster {
     /// Checks a file for the chart of `patient`, or for a unit if there is none. Each upload calls this itself. Call it first only
-    /// to check several files before any is stored, or to warn of an unconfirmed header.
+    /// to check several files before any is stored, or to warn of an unconfirmed header. Call it also for each of the
+    /// [`embedded_images`](super::embedded_images) of a write.
     ///
     /// Reading the patient is audited, so it happens only if a DICOM header names somebody. See [`Self::for_related_files`].
     ///
@@ -85,6 +86,16 @@ impl Cluster {
             }
             if is_cut_short { Err(CheckError::Put(PutError::CutShort)) } else { Ok(CheckedFile { unconfirmed }) }
         })
+    }
+
+    /// As [`Self::for_related_files`], for a patient whom the same write registers or corrects. The check then reads no patient.
+    #[must_use]
+    pub fn for_files_of(&self, id: Id, patient: &v1::Patient) -> Self {
+        let client = self.for_related_files();
+        if let Some(cache) = client.last_patient() {
+            *cache.lock().unwrap_or_else(PoisonError::into_inner) = Some((id, displayed_demographics(patient)));
+        }
+        client
     }
 
     async fn demographics(&self, patient: Id) -> Result<v1::Demographics, Error> {

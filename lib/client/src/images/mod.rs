@@ -13,6 +13,7 @@
 
 mod calls;
 mod check;
+mod embedded;
 mod header_match;
 mod outbox;
 mod outcome;
@@ -24,6 +25,7 @@ mod truncation;
 mod uploader;
 
 pub use check::{CheckError, CheckedFile, image_type, read_header_patient};
+pub use embedded::embedded_images;
 pub use header_match::{HeaderMatch, have_different_patient_codes, match_header};
 pub use outcome::{PutError, PutOptions, UploadProgress};
 pub use plantao_formats::dicom_header::HeaderPatient;

@@ -14,6 +14,7 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_client::connect::Cluster;
 use plantao_client::error::Error;
+use plantao_client::images::{PutError, embedded_images};
 use plantao_client::services::WriteConfirmation;
 use plantao_import_read::Fault;
 use plantao_net::id::Id;
@@ -135,6 +136,23 @@ impl ImportClient {
         let announce = async || self.call_cluster(self.note_import(self.import_description())).await.map(drop);
         self.announced.get_or_try_init(announce).await?;
         Ok(Some(&self.writer))
+    }
+
+    /// Asks the client library whether the images inside a record or a consent may enter the chart. An extract is not checked,
+    /// because it must bring back everything that its cluster held.
+    pub(super) async fn check_embedded_images(&self, document: &[u8], patient: &Bytes) -> ItemResult<()> {
+        if self.is_extract {
+            return Ok(());
+        }
+        for image in embedded_images(document, &[]) {
+            let Some(writer) = self.cluster_for_writes().await? else { break };
+            let checked = writer.check_file(&image, Id::from_wire(patient).ok()).await.map_err(PutError::from);
+            if let Err(PutError::Call(error)) = &checked {
+                self.track_unanswered_calls(Some(error));
+            }
+            checked?;
+        }
+        Ok(())
     }
 
     /// Makes a write. Returns `None` in a dry run.

@@ -133,6 +133,7 @@ impl SourceConsent {
             return self.store_refusal(client, query, finding).await;
         }
         if !finding.exists {
+            client.check_embedded_images(&self.request.document, &self.request.patient_id).await?;
             return client.ignore_concurrent_duplicate(self.grant(client).await, query).await;
         }
         if finding.is_same {
@@ -150,6 +151,7 @@ impl SourceConsent {
         {
             return Ok(ItemChange::Unchanged);
         }
+        client.check_embedded_images(&self.request.document, &self.request.patient_id).await?;
         self.request.consent_id = client.retract_item(query, finding).await?;
         self.grant(client).await.map(|_| ItemChange::Updated)
     }

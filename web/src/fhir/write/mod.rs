@@ -26,6 +26,7 @@ use crate::common::time;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
+use plantao_client::images::{PutError, embedded_images};
 use plantao_client::{Error, Id, WriteConfirmation};
 use plantao_fhir::served;
 use plantao_fhir::served::ResourceMembers;
@@ -162,10 +163,12 @@ impl WriteTarget {
                 _ => return Err(FhirError::not_found()),
             };
             match current {
-                Some(current) if change.writes.is_empty() => Ok(unchanged(current)),
-                Some(_) => sent.require_version().map(|()| change),
-                None => Ok(change),
+                Some(current) if change.writes.is_empty() => return Ok(unchanged(current)),
+                Some(_) => sent.require_version()?,
+                None => {}
             }
+            planning.check_embedded_images(&change).await?;
+            Ok(change)
         })
     }
 
@@ -206,6 +209,35 @@ impl PlanInputs<'_> {
             Some(newcomer) => Ok(newcomer.unit_id.clone()),
             None => self.program.unit_of_chart(patient).await,
         }
+    }
+
+    /// Asks the client library whether the images that stay inside the resource may enter the chart.
+    async fn check_embedded_images(&self, plan: &WritePlan) -> Result<(), FhirError> {
+        // A withdrawal or a revocation stores no content, and no attachment may block it.
+        if plan.writes.iter().any(|write| matches!(write, Write::WithdrawRecord(_) | Write::RevokeConsent(_))) {
+            return Ok(());
+        }
+        let stored = self.current.map(|current| served::to_resource(self.sent.kind.name, current).to_json());
+        let images = embedded_images(&self.document, stored.unwrap_or_default().as_bytes());
+        if images.is_empty() {
+            return Ok(());
+        }
+        let (owner, written) = match &plan.after {
+            Content::Patient(patient) => (&patient.id, Some(patient)),
+            Content::Appointment(v1::Appointment { patient_id: owner, .. })
+            | Content::Consent(v1::Consent { patient_id: owner, .. })
+            | Content::Record(v1::ChartRecord { head: Some(v1::RecordHead { patient_id: owner, .. }), .. }) => {
+                (owner, self.new_patients.iter().find(|patient| patient.id == *owner))
+            }
+            _ => return Err(FhirError::unavailable()),
+        };
+        let owner = Id::from_wire(owner).map_err(|_| FhirError::unavailable())?;
+        let client = &self.program.client;
+        let client = written.map_or_else(|| client.for_related_files(), |patient| client.for_files_of(owner, patient));
+        for image in images {
+            client.check_file(&image, Some(owner)).await.map_err(PutError::from)?;
+        }
+        Ok(())
     }
 
     /// Whether a program would read `after` as it reads the stored resource. Libraries escape and order JSON as they like.

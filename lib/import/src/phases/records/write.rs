@@ -37,6 +37,7 @@ impl RecordWrite<'_> {
         let finding = self.finding;
         let SourceRecord { request, may_be_cut, is_row, .. } = &self.record;
         if !finding.exists {
+            self.client.check_embedded_images(&request.document, &request.patient_id).await?;
             return self.add_record(finding.id.clone()).await;
         }
         // The source retracted the record earlier, and has it again.
@@ -46,6 +47,7 @@ impl RecordWrite<'_> {
             return Ok(ItemChange::Unchanged);
         }
         self.client.check_update_allowed(finding, Vec::new())?;
+        self.client.check_embedded_images(&request.document, &request.patient_id).await?;
         if *may_be_cut {
             check_not_truncated(&request.document, &self.read_stored().await?)?;
         }
