@@ -1,9 +1,11 @@
 //! `plantao token create`: a single-use token with which a node joins. It is shown once, and only on standard output.
 
+use super::member::token_gets_vote;
 use crate::exit::Exit;
-use crate::failure::{Failure, Result};
+use crate::failure::Result;
 use crate::output::{Report, Table};
 use crate::session::Session;
+use crate::session::members::leader_and_members;
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_json::object;
@@ -35,9 +37,10 @@ pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit
     let TokenCommand::Create(args) = command;
     let (cluster, label) = session.admin_cluster_and_label()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
-    let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
+    let (leader, members) = leader_and_members(&cluster).await?;
+    let voter = !args.learner && token_gets_vote(&members);
     let lifetime_ms = args.hours.saturating_mul(HOUR_MS);
-    let request = CreateJoinTokenRequest { keyed: !args.off_site, voter: !args.learner, lifetime_ms };
+    let request = CreateJoinTokenRequest { keyed: !args.off_site, voter, lifetime_ms };
     let created = leader.create_join_token(request).await?;
     let item =
         object! { token: &str = &created.token, not_after: Option<String> = time::rfc3339(created.not_after_ms) };
@@ -48,5 +51,8 @@ pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit
     let table = Table::from_fields(session.out.lang, fields);
     session.out.print_report(&Report::one("join_token", "join_token", item, table))?;
     session.note(text!("cli-token-once"));
+    if !voter && !args.learner {
+        session.note(text!("cli-token-learner"));
+    }
     Ok(Exit::Done)
 }

@@ -92,6 +92,7 @@ cli-quorum-lost = No quorum: { $answering } of { $voters } voters answer; { $lat
 cli-trail-incomplete = The remaining entries are intact, but the audit trail may be incomplete.
 cli-trail-whole = The audit trail is intact: { $entries } entries.
 cli-token-once = The token is shown only once. Take it to the new node over a secure channel, and run: plantaod join
+cli-token-learner = The cluster has enough voters, so the new node joins as a learner. To give it a vote later: plantao member promote NODE --reason TEXT
 cli-context-added = Context { $name } is saved → plantao status -c { $name }
 cli-context-used = Context { $name } is the current one.
 cli-context-removed = Context { $name } is removed; its certificates and keys stay.

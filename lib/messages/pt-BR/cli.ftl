@@ -107,6 +107,7 @@ cli-trail-whole =
        *[other] entradas
     }.
 cli-token-once = O token aparece só agora. Leve-o ao novo nó por um meio seguro e use: plantaod join
+cli-token-learner = O cluster já tem votantes suficientes, então o novo nó entra sem voto. Para dar o voto a ele depois: plantao member promote NODE --reason TEXTO
 cli-context-added = Contexto { $name } salvo → plantao status -c { $name }
 cli-context-used = O contexto atual agora é { $name }.
 cli-context-removed = Contexto { $name } removido; os certificados e as chaves continuam no disco.

@@ -240,6 +240,7 @@ fn a_repeat_revokes_what_the_first_run_could_not(site: &mut SimulatedSite) {
     site.repeat_until("centro", "plantao member show 4 -o json", 0, "\"standing\": \"removed\"");
     let revoked = || site.run("centro", "plantao pki list --lang en | grep revoked");
     assert!(!revoked().contains("web/node-4"));
+    site.repeat_until("centro", "plantao todo --all -o json | grep 'pki revoke 4 --machine'", 0, "");
     site.repeat_until("centro", &format!("{replace} -o json"), 0, "\"changed\": true");
     assert!(revoked().contains("web/node-4") && !revoked().contains("node-5"), "{}", revoked());
     assert_eq!(run_json(site, "centro", &replace)["changed"], false);
@@ -317,6 +318,14 @@ fn a_join_survives_the_death_of_the_leader() {
     site.repeat_until("centro", "plantao member add lapa >/dev/null; plantao member list", 0, "5 votantes");
     assert_eq!(node_count(&site), 5);
 
+    // A node that never started leaves, and lapa is lost later. Only lapa may have held provisional work.
+    site.run("centro", "plantao unit add sobra --name Sobra && plantao unit add lapa --name Lapa");
+    let asking = join_request_command(&mut site, "sobra", "sobra", "");
+    site.run("sobra", &asking);
+    site.run("centro", &member_add_command("sobra", "sobra", ""));
+    site.repeat_until("centro", "plantao status", 0, "sobra não responde");
+    site.repeat_until("centro", "plantao member remove sobra --reason engano --confirm sobra", 0, "");
+
     // `join --country` confirms the country of a replacement too.
     site.cut_power("lapa");
     site.repeat_until("centro", "plantao member add lapa --timeout 1", 11, "plantao member replace lapa");
@@ -325,4 +334,6 @@ fn a_join_survives_the_death_of_the_leader() {
     let places = site.run_json("centro", "plantao privacy residency list")["places"].take();
     let is_confirmed = |place: &serde_json::Value| place["name"] == "lapa" && place["confirmed_at"].is_string();
     assert!(places.as_array().unwrap().iter().any(is_confirmed), "{places}");
+    site.repeat_until("centro", "plantao pending --unit lapa", 0, "possível perda");
+    assert!(!site.run("centro", "plantao pending --unit sobra").contains("possível perda"));
 }

@@ -22,6 +22,25 @@ fn restart_and_member_changes_respect_the_maintenance_of_one_node() {
     assert_eq!(lead()["drained_node_ids"], before["drained_node_ids"]);
     assert!(lead()["node_maintenance"].is_null());
 
+    // Of two simultaneous restarts, the second waits until the first node has stayed up for three seconds. On a slow machine it
+    // gives up instead, and is repeated.
+    let commands = ["cofre", "jardins"].map(|node| format!("plantao restart {node} --yes"));
+    let racing = commands.each_ref().map(|command| site.spawn(OFFICE, command));
+    for (command, mut running) in commands.iter().zip(racing) {
+        running.wait();
+        let (code, text) = running.wait_for_exit_code();
+        assert!(code == 0 || code == 6, "{text}");
+        if code == 6 {
+            site.repeat_until(OFFICE, command, 0, "");
+        }
+    }
+    let status = site.run_json(OFFICE, "plantao status");
+    let uptime_ms = |name: &str| {
+        let node = status["nodes"].as_array().unwrap().iter().find(|node| node["name"] == name);
+        node.unwrap()["uptime_ms"].as_u64().unwrap()
+    };
+    assert!(uptime_ms("cofre").abs_diff(uptime_ms("jardins")) >= 3_000, "{status}");
+
     // An operator's maintenance outlasts the restart of its node, and keeps the other nodes running.
     site.repeat_until(OFFICE, "plantao maintenance start cofre --until 1h --yes", 0, "");
     let before = lead();
@@ -57,7 +76,8 @@ fn maintenance_on_the_leader_silences_only_that_nodes_alerts() {
 
     // The e-mail about another server's web app takes longer than one about this server would.
     site.stop("centro", Signal::TERM);
-    site.repeat_until(OFFICE, "plantao status --check", 4, "centro não responde");
+    site.repeat_until(OFFICE, "plantao status --check", 4, "centro não responde e está em manutenção");
+    site.run(OFFICE, "! (plantao status; plantao todo) | grep 'member replace centro'");
     site.repeat_until(OFFICE, &start("jardins"), 6, "sem jardins, não sobra uma maioria");
     kill_web_app(&mut site);
     expect_recipients(&site, "] a página de jardins", "dona");

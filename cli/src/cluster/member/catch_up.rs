@@ -177,6 +177,12 @@ pub(super) fn next_node_gets_vote(members: &GetMembersResponse) -> bool {
     planned_voter_count(members) < voter_count_for(current_members(members).count() + 1)
 }
 
+/// Whether a node that joins with a token of `token create` gets a vote. That command promotes no learner afterwards, so the
+/// fifth server would be a fourth voter.
+pub(crate) fn token_gets_vote(members: &GetMembersResponse) -> bool {
+    next_node_gets_vote(members) && planned_voter_count(members) != 3
+}
+
 /// A fourth or sixth voter would tolerate no further failure, and more than five slow every write.
 const fn voter_count_for(servers: usize) -> usize {
     match servers {
@@ -192,4 +198,22 @@ pub(super) fn current_members(members: &GetMembersResponse) -> impl Iterator<Ite
 
 fn planned_voter_count(members: &GetMembersResponse) -> usize {
     current_members(members).filter(|node| node.standing() == Standing::Voter).count()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn token_never_makes_a_fourth_or_sixth_voter() {
+        let gets_vote = |(voters, learners): (usize, usize)| {
+            let nodes = |standing: Standing, count: usize| {
+                vec![NodeStanding { standing: standing.into(), ..NodeStanding::default() }; count]
+            };
+            let nodes = [nodes(Standing::Voter, voters), nodes(Standing::Learner, learners)].concat();
+            token_gets_vote(&GetMembersResponse { nodes, ..GetMembersResponse::default() })
+        };
+        assert_eq!([(1, 0), (2, 0), (4, 0)].map(gets_vote), [true; 3]);
+        assert_eq!([(3, 0), (3, 1), (5, 0)].map(gets_vote), [false; 3]);
+    }
 }

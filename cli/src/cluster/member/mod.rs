@@ -19,6 +19,8 @@ mod request_file;
 pub(crate) mod samples;
 mod view;
 
+pub(crate) use catch_up::token_gets_vote;
+
 use crate::exit::Exit;
 use crate::failure::{Failure, Result, error_chain};
 use crate::monitoring::status::{self, ClusterStatus, StatusFormatter};

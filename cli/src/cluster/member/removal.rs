@@ -4,6 +4,7 @@ use super::{change, find_node_to_remove, warn_of_outbox};
 use crate::certificates::leaving_server::{LeavingCertificates, warn_if_own_certificate};
 use crate::exit::Exit;
 use crate::failure::{Failure, Result};
+use crate::monitoring::status::ClusterStatus;
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{ConfirmationSubject, Session};
 use clap::Args;
@@ -108,6 +109,7 @@ pub(super) async fn find_leaving_certificates(
     node: &NodeStanding,
     dir: Option<&Path>,
 ) -> Result<LeavingCertificates> {
+    refuse_unguarded_relay(session, node).await?;
     let ca = dir.map(CertificateAuthority::open).transpose()?;
     let certificates = LeavingCertificates::find(session, vec![node.clone()], ca.as_ref()).await?;
     certificates.print_list(session);
@@ -118,6 +120,7 @@ pub(super) async fn find_leaving_certificates(
 /// Asks the leader whether others need `node` as their relay, before anybody prepares a server to replace it. The dry run's other
 /// refusals do not apply to a replacement.
 pub(super) async fn refuse_replacing_needed_relay(session: &Session, node: &NodeStanding) -> Result<()> {
+    refuse_unguarded_relay(session, node).await?;
     let cluster = session.admin_cluster()?;
     let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     let trial = ChangeMembersRequest {
@@ -131,4 +134,15 @@ pub(super) async fn refuse_replacing_needed_relay(session: &Session, node: &Node
         Err(needed @ Failure::BadValue { .. }) => Err(needed),
         _ => Ok(()),
     }
+}
+
+/// Keeps a relay that `status` names as needed while the leader runs version 0.4.0, which would remove it.
+async fn refuse_unguarded_relay(session: &Session, node: &NodeStanding) -> Result<()> {
+    if node.standing() != Standing::Leaving
+        && ClusterStatus::fetch(&session.admin_cluster()?).await?.is_unguarded_relay(node.node_id)
+    {
+        let why = text!("code-NODE_NEEDED.removal", name = node.name);
+        return Err(Failure::bad_value("NODE", format!("{why}; {}", Phrase("code-NODE_NEEDED.removal-fix"))));
+    }
+    Ok(())
 }

@@ -312,9 +312,12 @@ impl ClusterStatus {
         Some(if units().count() > 1 { spare.min(units().filter(serves).count().saturating_sub(1)) } else { spare })
     }
 
-    /// Returns the status that this cluster would have after a membership change.
+    /// Returns the status that this cluster would have after a membership change. No change may rely on a node under maintenance,
+    /// so that node counts as switched off.
     pub(crate) fn with_member_changes(mut self, changes: &[MemberChange]) -> Self {
+        let absent = (!changes.is_empty()).then_some(self.leadership.maintained_node_id);
         self.nodes.retain_mut(|node| {
+            node.alive &= absent != Some(node.member.node_id);
             let to = changes.iter().rfind(|change| change.node_id == node.member.node_id).map(MemberChange::to);
             match to {
                 Some(Standing::Voter) => node.member.set_role(NodeRole::Voter),

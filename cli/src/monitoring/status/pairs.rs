@@ -8,6 +8,9 @@ use plantao_net::config::KnownNode;
 use plantao_proto::admin::v1::Link;
 use std::collections::BTreeSet;
 
+/// A leader that reads this format level refuses to remove a needed relay. Version 0.4.0 left that to the CLI.
+const RELAY_CHECK_LEVEL: u32 = 8;
+
 /// A node whose failure would cut others off.
 pub(crate) struct CriticalRelay {
     pub(crate) name: String,
@@ -105,6 +108,13 @@ impl ClusterStatus {
                 dependent_nodes: relay.cut_off_nodes.map(names),
             })
             .collect()
+    }
+
+    /// Whether others need `node` as their relay, and the leader is too old to refuse its removal.
+    pub(crate) fn is_unguarded_relay(&self, node: u64) -> bool {
+        let leader = self.leader.as_ref().and_then(|leader| self.node(leader.id)?.own_status.as_ref());
+        leader.is_none_or(|own| own.format_level_max < RELAY_CHECK_LEVEL)
+            && self.topology().critical_relays().iter().any(|relay| relay.node == node)
     }
 
     /// Finds an unreachable relay behind which units may be running unseen, from the context or from a unit that used the relay.

@@ -239,6 +239,20 @@ fn membership_plan_and_status_agree_on_failure_margin() {
         Some(0),
         "all three answer, but two of them depend on the third"
     );
+    let mut serviced = healthy_probes();
+    serviced[0].answer.as_mut().unwrap().lead = Some(LeadPolicy { maintained_node_id: 2, ..LeadPolicy::default() });
+    assert_eq!(spare(&serviced, 3, Standing::Voter), Some(0), "a node under maintenance counts as switched off");
+}
+
+#[test]
+fn cli_keeps_a_needed_relay_only_for_a_leader_that_cannot() {
+    let unguarded = |format_level_max| {
+        let mut node_probes = cut_link_probes();
+        node_probes[0].answer.as_mut().unwrap().format_level_max = format_level_max;
+        let status = ClusterStatus::merge(&node_probes).unwrap();
+        [2, 3].map(|node| status.is_unguarded_relay(node))
+    };
+    assert_eq!([unguarded(7), unguarded(8)], [[false, true], [false, false]]);
 }
 
 #[test]

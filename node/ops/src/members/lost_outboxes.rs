@@ -15,7 +15,7 @@ use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::ops::upgrade::{LEVEL_5, level_reached_at};
 use plantao_node_rules::rows::DesiredRole;
 use plantao_node_rules::{ClusterTime, Interval, NodeId, View, rows};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{debug, info};
@@ -44,11 +44,13 @@ pub(super) struct LostOutboxWatcher {
     requests: Requests,
     identity: Identity,
     contacts: BTreeMap<NodeId, LastMemberContact>,
+    /// The members that have responded at any time since this node started.
+    heard: BTreeSet<NodeId>,
 }
 
 impl LostOutboxWatcher {
     pub(super) async fn run(requests: Requests, identity: Identity) {
-        let mut watcher = Self { requests, identity, contacts: BTreeMap::new() };
+        let mut watcher = Self { requests, identity, contacts: BTreeMap::new(), heard: BTreeSet::new() };
         loop {
             sleep(POLL_INTERVAL).await;
             if let Err(error) = watcher.run_once().await {
@@ -71,6 +73,10 @@ impl LostOutboxWatcher {
                 self.record_leader_contact(leader, node);
                 continue;
             };
+            // A node registers its chunk directory at its first start, and a node that never started has no outbox.
+            if !self.heard.contains(&node) && rows::chunk_store(view, node)?.is_none() {
+                continue;
+            }
             let Some(Interval { start, end }) = self.silence_before_departure(node, departure)? else { continue };
             // A node cannot have accepted provisional work before it joined, or at an older format level.
             let period = Interval { start: start.max(row.joined_at).max(since), end };
@@ -100,6 +106,9 @@ impl LostOutboxWatcher {
             }
             None => return,
         };
+        if matches!(contact, LastMemberContact::Responding) {
+            self.heard.insert(node);
+        }
         self.contacts.insert(node, contact);
     }
 

@@ -16,6 +16,10 @@ kinds! {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Sent,
         topic: "silent-{node}", notice: Some(silent_node_notice), task: tasks::SILENT_NODE,
     };
+    MEMBER_IN_MAINTENANCE(name, is_unit, spare): Fault(Today) => {
+        code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Sent,
+        topic: "silent-{node}", notice: Some(silent_node_notice), task: tasks::SILENT_NODE,
+    };
     MEMBER_UNHEARD(name): Fault(Today) => {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Separately,
         task: tasks::UNREACHABLE_NODE,

@@ -13,6 +13,7 @@ use plantao_text::Text;
 
 #[derive(Clone, Default)]
 pub(super) struct ServerEvidence {
+    pub(super) id: u64,
     pub(super) name: String,
     pub(super) is_unit: bool,
     /// `None` while the node is silent.
@@ -39,6 +40,7 @@ pub(super) struct ClusterEvidence {
     pub(super) full_disks: Option<Finding>,
     /// How many more nodes may fail.
     pub(super) spare: usize,
+    pub(super) node_in_maintenance: Option<u64>,
     pub(super) level: u32,
     pub(super) has_mail: bool,
     /// A message has waited for minutes, and nobody has received it.
@@ -93,6 +95,9 @@ impl ServerEvidence {
         match &self.failure {
             Some(why) => Fails(causes::CANNOT_RUN.with([name, why])),
             None if self.has_temporary_relay => Fails(causes::HUB_STOOD_IN.with([name, &self.is_unit, &cluster.spare])),
+            None if cluster.has_majority && cluster.node_in_maintenance == Some(self.id) => {
+                Fails(causes::MEMBER_IN_MAINTENANCE.with([name, &self.is_unit, &cluster.spare]))
+            }
             None if cluster.has_majority => Fails(causes::MEMBER_SILENT.with([name, &self.is_unit, &cluster.spare])),
             None => Unknown(causes::MEMBER_UNHEARD.with([name])),
         }

@@ -151,6 +151,7 @@ impl Claims {
                 || (status.leader.is_some() && !consensus.are_writes_stalled()),
             full_disks: self.full_disks_finding(&status),
             spare: if is_somebody_silent { self.topology(&status, &links)?.fault_tolerance().unwrap_or(0) } else { 0 },
+            node_in_maintenance: self.node_in_maintenance()?,
             level: consensus.levels().reached_level(),
             has_mail: !active_mail_settings(self.requests().view())?.server.is_empty(),
             has_stuck_mail: self.has_stuck_mail()?,
@@ -216,11 +217,17 @@ impl Claims {
             .with_storage_faults(self.members_without_evidence(status)?))
     }
 
-    /// Returns how many more sites could fail if these were the voters.
+    /// Returns how many more sites could fail if these were the voters. A node under maintenance counts as switched off.
     pub(crate) fn site_failures_tolerated_with(&self, voters: &BTreeSet<u64>) -> Result<usize, Error> {
         let status = self.consensus().status();
         let topology = self.topology(&status, &links::known_links(self.consensus(), &status))?;
-        Ok(topology.with_voters(voters.clone()).fault_tolerance().unwrap_or(0))
+        let absent = BTreeSet::from_iter(self.node_in_maintenance()?);
+        Ok(topology.without_nodes(&absent).with_voters(voters.clone()).fault_tolerance().unwrap_or(0))
+    }
+
+    fn node_in_maintenance(&self) -> Result<Option<u64>, Error> {
+        let policy = self.requests().leadership_policy()?;
+        Ok(policy.node_in_maintenance(self.consensus().cluster_time()).map(|node| node.get()))
     }
 
     /// Returns a finding if full disks prevent all writes.
@@ -260,6 +267,7 @@ impl Claims {
         let of = |member: &MemberStatus| {
             let self_checks = self.self_checks_of(status, member.id).filter(|_| !is_silent(member.id));
             ServerEvidence {
+                id: member.id,
                 is_unit: member.member.keyed,
                 name: member.member.name.clone(),
                 failure: self.reported_failure(member.id, self_checks),

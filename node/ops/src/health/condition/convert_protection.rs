@@ -156,7 +156,12 @@ fn site_reports(
 }
 
 fn saving_state(saves: &v1::Claim, own: Availability) -> State {
-    let silent = [causes::MEMBER_SILENT.name, causes::CANNOT_RUN.name, causes::HUB_STOOD_IN.name];
+    let silent = [
+        causes::MEMBER_SILENT.name,
+        causes::MEMBER_IN_MAINTENANCE.name,
+        causes::CANNOT_RUN.name,
+        causes::HUB_STOOD_IN.name,
+    ];
     match saves.state() {
         v1::claim::State::Unspecified => State::Unspecified,
         v1::claim::State::Holds if own.is_confirmed => State::Works,
