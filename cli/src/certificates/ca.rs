@@ -39,10 +39,10 @@ impl CaArgs {
         CertificateAuthority::open(self.dir.as_ref()?).ok()
     }
 
-    /// Opens the CA for a command that also signs without a cluster. Refuses a CA that a running cluster has left behind.
+    /// Opens the CA for a command that also signs without a cluster. Refuses a CA that the cluster has left behind.
     pub(crate) async fn open_for_signing(&self, session: &Session) -> Result<CertificateAuthority> {
         let ca = self.open_unchecked(session)?;
-        current_ca::check_if_cluster_answers(&ca, &[], session).await?;
+        current_ca::check_against_node_or_context(&ca, &[], session).await?;
         Ok(ca)
     }
 

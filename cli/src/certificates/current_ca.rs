@@ -1,14 +1,15 @@
 //! Decides whether a CA directory is the cluster's current one, by comparing its roots with a node's. A restore or a change of
-//! the root leaves copies behind that have the right name and the wrong roots.
+//! the root leaves copies behind that have the right name and the wrong roots. If no node answers, the context's roots stand in.
 
 use crate::failure::{Failure, Result};
 use crate::session::{Session, context};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
+use plantao_net::config::Context;
 use plantao_net::pki::{CertificateAuthority, root_fingerprints};
 use plantao_net::transport::Fingerprint;
 use plantao_proto::admin::v1::{GetCertificateRequest, GetCertificateResponse};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, text};
 use std::time::Duration;
 
 /// A command that also works while the cluster is down waits this long for a node.
@@ -69,22 +70,55 @@ pub(crate) async fn check(ca: &CertificateAuthority, also_accepted: &[CaStatus],
     CaStatus::compare(ca, &fetch_from_any_node(session).await?)?.ensure_current(also_accepted)
 }
 
-/// Checks the CA for a command that also works without a cluster, if the context leads to a running cluster of the CA's name.
-pub(crate) async fn check_if_cluster_answers(
+/// Checks the CA for a command that also works without a cluster: against a node, or else against the context's roots.
+pub(crate) async fn check_against_node_or_context(
     ca: &CertificateAuthority,
     also_accepted: &[CaStatus],
     session: &Session,
 ) -> Result<()> {
-    if !context::resolve_context(&session.global).is_ok_and(|it| it.context.cluster == ca.cluster().as_str()) {
+    if check_if_cluster_answers(ca, also_accepted, session).await? {
         return Ok(());
     }
+    let Some(context) = context_of_cluster(ca, session) else { return Ok(()) };
+    // The context may name a file that this command has yet to write.
+    let trusted = root_fingerprints(&std::fs::read(&context.ca).unwrap_or_default()).unwrap_or_default();
+    if lacks_trusted_root(ca, &trusted)? {
+        let own_roots = ca.directory().join("ca.crt");
+        let why = text!("cli-ca-lacks-root-of-context", file = context.ca.display(), own_roots = own_roots.display());
+        return Err(Failure::bad_value("--dir", why));
+    }
+    Ok(())
+}
+
+/// Whether the CA has never had one of the `trusted` roots. A context that only lags behind a change of the root has no such root.
+fn lacks_trusted_root(ca: &CertificateAuthority, trusted: &[Fingerprint]) -> Result<bool> {
+    let roots = root_fingerprints(ca.roots_pem().as_bytes())?;
+    let is_known = |root: &Fingerprint| roots.contains(root) || ca.has_root_key(root);
+    let is_for_trial = !ca.is_protected() && !trusted.iter().any(is_known);
+    Ok(!is_for_trial && !trusted.iter().all(is_known))
+}
+
+fn context_of_cluster(ca: &CertificateAuthority, session: &Session) -> Option<Context> {
+    let context = context::resolve_context(&session.global).ok()?.context;
+    (context.cluster == ca.cluster().as_str()).then_some(context)
+}
+
+/// Checks the CA if the context leads to a running cluster of the CA's name. Returns whether a node has answered.
+pub(crate) async fn check_if_cluster_answers(
+    ca: &CertificateAuthority,
+    also_accepted: &[CaStatus],
+    session: &Session,
+) -> Result<bool> {
+    if context_of_cluster(ca, session).is_none() {
+        return Ok(false);
+    }
     let Ok(Ok(node)) = tokio::time::timeout(ANSWER_TIME_MAX, fetch_from_any_node(session)).await else {
-        return Ok(());
+        return Ok(false);
     };
     match CaStatus::compare(ca, &node)? {
         // A trial restore gets a CA of the same name from `pki init`, while the real cluster runs.
-        CaStatus::Foreign if !ca.is_protected() => Ok(()),
-        status => status.ensure_current(also_accepted),
+        CaStatus::Foreign if !ca.is_protected() => Ok(true),
+        status => status.ensure_current(also_accepted).map(|()| true),
     }
 }
 
@@ -142,5 +176,9 @@ mod tests {
         assert_eq!(statuses(new, &[old, new]), [Outdated, MissedStep, Current, Current]);
         assert_eq!(statuses(new, &[new, old]), [Outdated, MissedStep, Current, Current]);
         assert_eq!(statuses(new, &[new]), [Foreign, MissedStep, MissedStep, Current]);
+
+        let lacks = |trusted: &[Fingerprint]| [&before, &ca].map(|ca| lacks_trusted_root(ca, trusted).unwrap());
+        assert_eq!(lacks(&[old, new]), [true, false]);
+        assert_eq!(lacks(&[old]), [false, false]);
     }
 }

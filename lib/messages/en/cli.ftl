@@ -247,6 +247,7 @@ cli-server-not-locked = this server is not locked; if it was stolen: plantao mem
 cli-new-server-not-answer = the new server does not answer: read its log, or run plantao member remove { $node } --reason falhou
 cli-ca-belongs-to-another-cluster = this CA belongs to another cluster, or is from before a restore or a change of the root certificate
 cli-ca-lacks-pending-root = a change of the root certificate has begun with another copy of the CA drive; use that copy, or if it is lost, run plantao pki rotate-ca start --stick-lost with this one
+cli-ca-lacks-root-of-context = no node answers, and { $file } has a root that this CA lacks, so the CA seems to be from before a restore or a change of the root certificate; use the current CA drive, or if this is it, add --ca { $own_roots }
 cli-needs-invite = it needs --invite or --with; after a token or a request file, run plantao member remove once the new node has joined
 cli-id-has-other-data = nothing was stored, because the id { $id } has other data, which stay as they are
 cli-node-name = to give this node another server, or if its disk was wiped: plantao member replace { $name } --invite --reason troca (in a script, --request and --answer take the place of --invite)

@@ -277,6 +277,7 @@ cli-server-not-locked = este servidor não tem tranca; se foi furtado: plantao m
 cli-new-server-not-answer = o servidor novo não responde: leia o log dele ou execute plantao member remove { $node } --reason falhou
 cli-ca-belongs-to-another-cluster = esta autoridade certificadora é de outro cluster, ou anterior a uma restauração ou a uma troca do certificado raiz
 cli-ca-lacks-pending-root = uma troca do certificado raiz foi iniciada com outra cópia do pendrive da AC; use aquela cópia ou, se ela se perdeu, execute plantao pki rotate-ca start --stick-lost com esta
+cli-ca-lacks-root-of-context = nenhum nó responde, e { $file } tem uma raiz que esta autoridade certificadora não tem: ela parece anterior a uma restauração ou a uma troca do certificado raiz; use o pendrive da AC atual ou, se for este, acrescente --ca { $own_roots }
 cli-needs-invite = ele exige --invite ou --with; depois de um token ou de um arquivo de pedido, execute plantao member remove quando o nó novo tiver entrado
 cli-id-has-other-data = nada foi gravado, porque o id { $id } tem outros dados, que foram mantidos
 cli-node-name = para dar outro servidor a este nó, ou se o disco dele foi apagado: plantao member replace { $name } --invite --reason troca (em um script, --request e --answer entram no lugar de --invite)

@@ -136,6 +136,7 @@ fn web_apps_follow_the_new_root(site: &mut SimulatedSite) {
 fn assert_stale_drive_is_refused(site: &SimulatedSite) {
     for command in [
         "pki list",
+        "pki list --admin-endpoint 10.0.0.1:9",
         "pki issue --name tarde --role integration --out .",
         "pki rotate-ca start --yes --stick-lost",
         "keys rotate --new-recovery-file nova.txt --no-wait --yes",

@@ -108,7 +108,7 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit> 
         PkiCommand::List { dir: None, due } => return leases::list_certificates(due, session).await,
         PkiCommand::List { dir: Some(dir), due } => {
             let ca = CertificateAuthority::open(&dir)?;
-            current_ca::check_if_cluster_answers(&ca, &[CaStatus::AwaitsStart], session).await?;
+            current_ca::check_against_node_or_context(&ca, &[CaStatus::AwaitsStart], session).await?;
             let mut issued = ca.issued_certificates()?;
             if due {
                 let now = unix_seconds(now);
