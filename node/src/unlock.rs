@@ -18,12 +18,12 @@ use plantao_net::transport::{Leaf, TimeFloor};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_base::work::run_possibly_blocking;
-use plantao_node_ops::lock::{KeyStoreState, UnlockClient, UnlockServerAddress};
+use plantao_node_ops::lock::{FaultMessage, KeyStoreState, UnlockClient, UnlockServerAddress};
 use plantao_node_ops::maintenance::{dns_cache, time_floor};
 use plantao_node_store::storage::directory_lock::DirectoryLock;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, Text};
 use serde_json::Value;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::Path;
@@ -174,19 +174,19 @@ impl UnlockService {
                 } else if open.has_edited_file() {
                     open.save()?;
                 }
-                let fault = check_no_key_on_disk(&open).err().map(|fault| fault.to_string());
+                let fault = check_no_key_on_disk(&open).err().map(|fault| Text::from_display(&fault));
                 // A key that has reached the disk once may remain recoverable there, so the key store records that permanently.
                 let KeyStoreContents { stage, may_hold_old_keys, had_key_drive, .. } = &mut open.contents;
                 if fault.is_some() && *stage == LockingStage::Done && (*had_key_drive || !*may_hold_old_keys) {
                     (*may_hold_old_keys, *had_key_drive) = (true, false);
                     open.save()?;
                 }
-                serde_json::to_value(self.key_store_state(&open, fault))?
+                serde_json::to_value(self.key_store_state(&open, fault.as_ref()))?
             }
         })
     }
 
-    fn key_store_state(&self, open: &UnlockedKeyStore<'_>, fault: Option<String>) -> KeyStoreState {
+    fn key_store_state(&self, open: &UnlockedKeyStore<'_>, fault: Option<&Text>) -> KeyStoreState {
         let UnlockedKeyStore { sealed, contents, .. } = open;
         let with_secret =
             |one: &UnlockServerAddress| Some((one.clone(), *contents.unlock_server_secrets.get(&one.node)?));
@@ -200,7 +200,8 @@ impl UnlockService {
             unlock_code_checked_ms: contents.unlock_code_checked_ms,
             may_hold_old_keys: contents.may_hold_old_keys,
             operators: contents.files.keys().filter_map(|key| operator_identity_of(key)).collect(),
-            fault,
+            fault: fault.map(Text::english),
+            fault_message: fault.and_then(FaultMessage::from_text),
         }
     }
 }

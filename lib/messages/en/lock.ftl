@@ -98,5 +98,6 @@ lock-locked-word = locked
 lock-old-keys-may-remain = locked, old keys may remain
 lock-not-locked-word = not locked
 lock-running-word = running
+lock-faulty-word = lock has a fault
 lock-blocked-word = blocked
 lock-moved = behind another router

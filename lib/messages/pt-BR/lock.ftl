@@ -98,5 +98,6 @@ lock-locked-word = trancado
 lock-old-keys-may-remain = trancado, podem restar chaves antigas
 lock-not-locked-word = sem tranca
 lock-running-word = funcionando
+lock-faulty-word = tranca com falha
 lock-blocked-word = suspenso
 lock-moved = em outro roteador

@@ -56,6 +56,14 @@ fn keys_stay_in_the_key_store(site: &SimulatedSite) {
     assert!(!site.repeat_until("jardins", doctor, 4, "").contains("D39"));
 }
 
+/// Makes the unlock service of `jardins` unreachable. The service then ends by itself.
+fn fault_of_the_lock_shows_in_lock_status(site: &SimulatedSite) {
+    let folder = KeyFolder::of_key_file(&site.path("jardins/estetica-sul/jardins.key")).unwrap();
+    std::fs::remove_file(folder.socket()).unwrap();
+    let output = site.repeat_until(OFFICE, "plantao lock status --lang en", 0, "PLT-2384");
+    assert!(output.contains("lock has a fault"), "{output}");
+}
+
 #[test]
 #[ignore = "tier long"]
 fn operator_can_lock_a_unit_and_block_its_unlocking_without_a_majority() {
@@ -82,6 +90,7 @@ fn operator_can_lock_a_unit_and_block_its_unlocking_without_a_majority() {
     site.repeat_until(OFFICE, "plantao lock status", 0, "cofre, centro");
     follow_manual(&mut site, &sections_under(LOCK, &["O servidor continua trancado"]));
     keys_stay_in_the_key_store(&site);
+    fault_of_the_lock_shows_in_lock_status(&site);
 
     site.cut_power("jardins");
     site.cut_power("cofre");

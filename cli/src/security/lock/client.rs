@@ -2,14 +2,14 @@
 //! silent.
 
 use crate::failure::{Failure, Result};
-use crate::monitoring::status;
+use crate::monitoring::status::{self, ClusterStatus};
 use crate::session::Session;
 use futures_util::future::{BoxFuture, join_all};
 use plantao_client::{AdminNode, Error};
 use plantao_proto::public::v1::{
     ComputerLock, ListLocksRequest, ListLocksResponse, LockVerdict, OrderLockRequest, OrderLockResponse,
 };
-use plantao_text::Phrase;
+use plantao_text::{Phrase, Text, code};
 use std::cmp::Reverse;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,6 +27,8 @@ pub(super) struct LockActionResult {
 /// The nodes that answer the CLI, the most up-to-date first. There is at least one.
 pub(super) struct LockClient {
     nodes: Vec<AdminNode>,
+    /// The lines of `status` about faulty locks, each with the id of its node.
+    pub(super) faults: Vec<(u64, Text)>,
 }
 
 impl LockClient {
@@ -39,7 +41,12 @@ impl LockClient {
         }
         // On a tie the off-site node comes first: it is an unlock server itself, and it is not the stolen unit.
         nodes.sort_by_key(|(_, own)| (Reverse(own.applied_index), own.unsealed));
-        Ok(Self { nodes: nodes.into_iter().map(|(node, _)| node.clone()).collect() })
+        let mut faults = Vec::new();
+        if let Some(merged) = ClusterStatus::merge(&probes) {
+            let of_locks = merged.faults.iter().filter(|fault| fault.code == code::LOCK_FAULT);
+            faults.extend(of_locks.map(|fault| (fault.node_id, merged.fault_line(fault))));
+        }
+        Ok(Self { nodes: nodes.into_iter().map(|(node, _)| node.clone()).collect(), faults })
     }
 
     /// Lists the servers as a single node knows them, which is enough to find a server by name.

@@ -46,8 +46,9 @@ pub(crate) async fn run(command: LockCommand, session: &Session) -> Result<Exit>
 
 async fn status(since: Option<&str>, session: &Session) -> Result<Exit> {
     let since_ms = since.map(|text| session.zone.parse_past(text)).transpose()?;
-    let servers = LockClient::connect(session).await?.list_lock_states(since_ms).await?;
-    session.out.print_report(&LockFormatter::new(session).list_report(&servers, since_ms))?;
+    let lock_client = LockClient::connect(session).await?;
+    let servers = lock_client.list_lock_states(since_ms).await?;
+    session.out.print_report(&LockFormatter::new(session).list_report(&servers, &lock_client.faults, since_ms))?;
     // Removed servers do not affect the exit code, because their unlock servers may be gone for good.
     Ok(exit_code(servers.iter().filter(|server| !server.is_removed)))
 }
@@ -56,7 +57,7 @@ async fn run_action(node: &str, action: LockAction, session: &Session) -> Result
     let lock_client = LockClient::connect(session).await?;
     let node_id = find_node_id(&lock_client.list_servers().await?, node, action)?;
     let ordered = lock_client.send_action(node_id, action).await?;
-    session.out.print_report(&LockFormatter::new(session).action_report(&ordered, action))?;
+    session.out.print_report(&LockFormatter::new(session).action_report(&ordered, &lock_client.faults, action))?;
     Ok(exit_code([&ordered.server]))
 }
 

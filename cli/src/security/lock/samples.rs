@@ -63,17 +63,23 @@ fn lock_with_one_answer(unlock_server_id: u64) -> ComputerLock {
 }
 
 pub(crate) fn sample_status_report(lang: Lang) -> Report {
-    LockFormatter { lang, zone: &zone() }.list_report(&servers(), None)
+    LockFormatter { lang, zone: &zone() }.list_report(&servers(), &[], None)
 }
 
 pub(crate) fn incomplete_block_report(lang: Lang) -> Report {
-    LockFormatter { lang, zone: &zone() }
-        .action_report(&LockActionResult { server: lock_with_one_answer(1), is_logged: false }, LockAction::Block)
+    LockFormatter { lang, zone: &zone() }.action_report(
+        &LockActionResult { server: lock_with_one_answer(1), is_logged: false },
+        &[],
+        LockAction::Block,
+    )
 }
 
 pub(crate) fn sample_allow_report(lang: Lang) -> Report {
-    LockFormatter { lang, zone: &zone() }
-        .action_report(&LockActionResult { server: silent_server(2, "jardins"), is_logged: true }, LockAction::Allow)
+    LockFormatter { lang, zone: &zone() }.action_report(
+        &LockActionResult { server: silent_server(2, "jardins"), is_logged: true },
+        &[],
+        LockAction::Allow,
+    )
 }
 
 #[test]

@@ -11,7 +11,7 @@ use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_privacy::theft::lock_status_sentence;
 use plantao_proto::public::v1::{ComputerLock, LockEvent, LockEventKind, LockKeeper, LockState, LockVerdict};
-use plantao_text::Phrase;
+use plantao_text::{Phrase, Text};
 
 pub(super) struct LockFormatter<'a> {
     pub(super) lang: Lang,
@@ -24,7 +24,12 @@ impl<'a> LockFormatter<'a> {
     }
 
     /// A healthy server, or a stolen server whose keys were replaced, gets a verdict only if the user gave the time of a theft.
-    pub(super) fn list_report(&self, servers: &[ComputerLock], since_ms: Option<i64>) -> Report {
+    pub(super) fn list_report(
+        &self,
+        servers: &[ComputerLock],
+        faults: &[(u64, Text)],
+        since_ms: Option<i64>,
+    ) -> Report {
         let lang = self.lang;
         let mut footer = Vec::new();
         for server in servers.iter().filter(|server| is_locked(server)) {
@@ -53,10 +58,10 @@ impl<'a> LockFormatter<'a> {
         }
         let head = object! { since: Option<String> = since_ms.and_then(time::rfc3339) };
         let items = servers.iter().map(lock_json);
-        Report::many("lock_status", "locks", items, self.table(servers, footer)).with_head(head)
+        Report::many("lock_status", "locks", items, self.table(servers, faults, footer)).with_head(head)
     }
 
-    pub(super) fn action_report(&self, result: &LockActionResult, order: LockAction) -> Report {
+    pub(super) fn action_report(&self, result: &LockActionResult, faults: &[(u64, Text)], order: LockAction) -> Report {
         let LockActionResult { server, is_logged } = result;
         let mut footer = vec![self.describe_action_outcome(server, order)];
         footer.extend((order == LockAction::Block).then(|| say!(self.lang, "lock-undo-block", name = server.name)));
@@ -70,7 +75,7 @@ impl<'a> LockFormatter<'a> {
         }
         let order = if order == LockAction::Block { "block" } else { "allow" };
         let head = object! { order: &str = order, logged: bool = (*is_logged) };
-        let table = self.table(std::slice::from_ref(server), footer);
+        let table = self.table(std::slice::from_ref(server), faults, footer);
         Report::one("lock_order", "lock", lock_json(server), table).with_head(head)
     }
 
@@ -133,7 +138,13 @@ impl<'a> LockFormatter<'a> {
         if names.is_empty() { say!(self.lang, "lock-some-keeper") } else { names.join(", ") }
     }
 
-    fn table(&self, servers: &[ComputerLock], footer: Vec<String>) -> Table {
+    fn table(&self, servers: &[ComputerLock], faults: &[(u64, Text)], mut footer: Vec<String>) -> Table {
+        let fault_of = |server: &ComputerLock| faults.iter().find(|(node_id, _)| *node_id == server.node_id);
+        footer.extend(servers.iter().filter_map(fault_of).map(|(_, line)| self.lang.say(line)));
+        let label = |server: &ComputerLock| match lock_status_label(server) {
+            (_, Tone::Good) if fault_of(server).is_some() => (Phrase("lock-faulty-word"), Tone::Bad),
+            label => label,
+        };
         let cell = |(word, tone): (Phrase, Tone)| Cell::phrase(self.lang, word, tone);
         let unlock_server = |unlock_server: &LockKeeper| match unlock_server.answers {
             true => unlock_server.name.clone(),
@@ -145,7 +156,7 @@ impl<'a> LockFormatter<'a> {
             .left(Phrase("node"), |server| &server.name)
             .left(Phrase("lock-lock"), |server| cell(state_word(server.state())))
             .left(Phrase("state"), |server| {
-                if is_locked(server) || server.is_removed { cell(lock_status_label(server)) } else { "–".into() }
+                if is_locked(server) || server.is_removed { cell(label(server)) } else { "–".into() }
             })
             .left(Phrase("lock-keepers"), |server| or_dash(text_or_null(&unlock_servers(server))))
             .left(Phrase("lock-last-open-word"), |server| {

@@ -59,6 +59,38 @@ pub struct KeyStoreState {
     pub operators: Vec<String>,
     /// A sentence that says why the lock does not protect the server as promised.
     pub fault: Option<String>,
+    /// The message from which `fault` was rendered. An unlock service of version 0.4.0 sends none.
+    #[serde(default)]
+    pub fault_message: Option<FaultMessage>,
+}
+
+/// The id and the values of a message, which let the node render a fault in its reader's language.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FaultMessage {
+    id: String,
+    values: BTreeMap<String, String>,
+}
+
+impl FaultMessage {
+    /// Returns `None` unless `fault` is one message of the catalogue.
+    #[must_use]
+    pub fn from_text(fault: &Text) -> Option<Self> {
+        let Text::Message { id, values } = fault else { return None };
+        let values = values.iter().map(|(name, value)| (name.to_string(), value.english())).collect();
+        Some(Self { id: id.to_string(), values })
+    }
+
+    fn into_text(self) -> Text {
+        let values = self.values.into_iter().map(|(name, value)| (name.into(), Text::Literal(value))).collect();
+        Text::Message { id: self.id.into(), values }
+    }
+}
+
+fn fault_text(english: String, message: Option<FaultMessage>) -> Text {
+    match message {
+        Some(message) => Text::Received { text: Box::new(message.into_text()), english },
+        None => Text::Literal(english),
+    }
 }
 
 /// The facts about this server's own lock from which `status` builds warnings.
@@ -137,7 +169,7 @@ impl ServerLocks {
         let state = blocking(move || folder.call::<KeyStoreState>(&UnlockRequest::UnlockServers(servers))).await?;
         self.shared.own_lock.send_modify(|own| match &state {
             Ok(state) => {
-                own.fault = state.fault.clone().map(Text::Literal);
+                own.fault = state.fault.clone().map(|english| fault_text(english, state.fault_message.clone()));
                 own.unlock_code_checked_ms = Some(state.unlock_code_checked_ms);
             }
             Err(error) => own.fault = Some(Text::from_display(error)),
@@ -236,5 +268,20 @@ impl ServerLocks {
             None => Instant::now(),
         };
         Some(ConfirmedDeposit { server: server.clone(), deposit, deposited_at: Instant::now(), probed_at })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_messages::Lang;
+    use plantao_text::text;
+
+    #[test]
+    fn fault_of_the_unlock_service_is_rendered_in_the_language_of_its_reader() {
+        let fault = text!("server-swap-not-encrypted", swap = "/dev/sda2");
+        let sent = Text::from_display(&anyhow::Error::msg(fault.clone()));
+        let received = fault_text(sent.english(), FaultMessage::from_text(&sent));
+        assert_eq!(Lang::PtBr.say(&received), Lang::PtBr.say(&fault));
     }
 }

@@ -19,7 +19,7 @@ mod settings;
 mod unlock_client;
 mod unlock_server;
 
-pub use deposits::KeyStoreState;
+pub use deposits::{FaultMessage, KeyStoreState};
 pub(crate) use ledger::{UnlockEventKind, UnlockedByThiefVerdict};
 pub(crate) use orders::LockSummary;
 pub use removal::RemovalShutdown;
