@@ -120,6 +120,9 @@ fn run(cli: Cli, lang: Lang) -> Exit {
             return failure.exit();
         }
     };
+    if !out.format.is_json() {
+        zone.use_in_messages();
+    }
     let session = Session { out, zone, global: cli.global, slow_nodes: std::sync::OnceLock::new() };
     let result = runtime.block_on(async {
         let result = tokio::select! {

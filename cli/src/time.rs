@@ -38,6 +38,11 @@ impl Zone {
         Ok(Self { own, units: BTreeMap::new() })
     }
 
+    /// Makes the catalogue show the times in the nodes' messages in this zone.
+    pub(crate) fn use_in_messages(&self) {
+        plantao_messages::show_times_in(self.own.clone());
+    }
+
     pub(crate) fn with_units(&self, zones: &[UnitZone]) -> Self {
         let units = zones.iter().filter_map(|zone| Some((zone.unit_id.to_vec(), find_zone(&zone.name).ok()?)));
         Self { own: self.own.clone(), units: units.collect() }

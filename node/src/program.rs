@@ -145,8 +145,15 @@ fn set_language_and_zone(command: &Command, words: &[OsString], console: Console
     if !is_service && !plantao_messages_help::wants_json(words) {
         console.lang.set_process_language();
     }
-    if matches!(command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
-        && let Ok(zone) = super::archive::arguments::display_time_zone()
+    if matches!(
+        command,
+        Command::Setup(_)
+            | Command::Join(_)
+            | Command::Quorum(_)
+            | Command::Extract(_)
+            | Command::Restore(_)
+            | Command::Verify(_)
+    ) && let Ok(zone) = super::archive::arguments::display_time_zone()
     {
         plantao_messages::show_times_in(zone);
     }

@@ -172,6 +172,9 @@ pub(crate) async fn runbook_recovers_the_quorum(world: &mut ClinicFixture, lost:
         if command == "plantao history" {
             assert!(text.contains("maioria perdida") && text.contains("após "), "{text}");
         }
+        if command.contains("quorum show") && !command.contains("json") {
+            assert!(text.contains("(America/Sao_Paulo)"), "{text}");
+        }
         if command.starts_with("plantaod join") {
             joined = text;
         }
