@@ -2,6 +2,7 @@ pki-page-of = web app of { $node }
 pki-pages-behind = Warning: the web app of these nodes has not confirmed the new root: { $nodes }. It is stopped or of an earlier version, and loses its access at the step “switch”. Start it first, or copy the CA's ca.crt to /var/lib/plantao-web, restart it and repeat switch.
 pki-own-roots = This computer's context has the new ca.crt already.
 pki-own-renewed = This computer's certificate is renewed.
+pki-key-exists = { $path } already exists, and pki issue replaces no key. For a new certificate, name another folder with --out. To renew one that is not revoked: plantao pki renew --now --out { $out } { $name }
 pki-left = Still under the old root: { $names }.
 pki-operators-left =
     Each operator/NAME is the access of another computer. To renew it, run this there, with the CA drive and the recovery key: plantao context setup ADDRESS_OF_A_NODE

@@ -2,6 +2,7 @@ pki-page-of = sistema web de { $node }
 pki-pages-behind = Atenção: o sistema web destes nós não confirmou a nova raiz: { $nodes }. Ele está parado ou é de uma versão anterior, e perde o acesso no passo switch. Inicie-o antes, ou copie o ca.crt da autoridade certificadora para /var/lib/plantao-web, reinicie-o e repita o switch.
 pki-own-roots = O contexto deste computador já tem o novo ca.crt.
 pki-own-renewed = O certificado deste computador foi renovado.
+pki-key-exists = { $path } já existe, e o pki issue não substitui chaves. Para um certificado novo, indique outra pasta em --out. Para renovar um que não foi revogado: plantao pki renew --now --out { $out } { $name }
 pki-left = Ainda na raiz antiga: { $names }.
 pki-operators-left =
     Cada operator/NOME é o acesso de outro computador. Para renová-lo, execute nele, com o pendrive da AC e a chave de recuperação: plantao context setup ENDEREÇO_DE_UM_NÓ

@@ -64,6 +64,9 @@ async fn logins_lose_access_after_a_restore_reset_or_dismissal() {
     let open = || web_app.get_invitation(wire::GetInvitationRequest { token: token.clone() });
     assert_eq!(refusal_code(enrol(web_app, unused).await), NO_LINK);
     assert!(open().await.is_err() && is_in_todo(&clinic, "manager-waits"));
+    let todo = clinic.run_json(0, "plantao todo");
+    let waiting = todo["items"].as_array().unwrap().iter().find(|item| item["id"] == "manager-waits").unwrap();
+    assert!(waiting.to_string().contains("person confirm LOGIN --ask-paper"), "{waiting}");
     clinic.assert_prints(6, &format!("{person} confirm gerente"), "PLT-1813");
     clinic.run_expecting(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
     assert!(open().await.is_ok() && !is_in_todo(&clinic, "manager-waits"));

@@ -2,7 +2,7 @@
 
 use super::{issued_certificate_report, parse};
 use crate::certificates::ca::{CaArgs, start_certificate_lease};
-use crate::failure::Result;
+use crate::failure::{Failure, Result};
 use crate::input;
 use crate::session::Session;
 use crate::session::idempotence::{CHANGED, Differences, UNCHANGED};
@@ -10,7 +10,7 @@ use crate::session::options::role_parser;
 use clap::Args;
 use plantao_client::Cluster;
 use plantao_net::identity::{ClientRole, Identity, IdentityScope, Slug};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, LeafSpec};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Error, IssuedCertificate, LeafSpec};
 use plantao_net::transport::{CertificateProperties, CredentialsPaths};
 use plantao_text::text;
 use std::path::{Path, PathBuf};
@@ -75,7 +75,13 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<()> {
         Some(pem) => ca.prepare_leaf_for_csr(pem, &request, &args.out, &file, now)?,
         None => {
             check_matches_existing_files(&request, &ca, &args.out, &file)?;
-            ca.prepare_leaf(&request, &args.out, &file, now)?
+            ca.prepare_leaf(&request, &args.out, &file, now).map_err(|error| match error {
+                Error::AlreadyExists { path } => {
+                    let why = text!("pki-key-exists", path, out = args.out.display(), name = file.as_str());
+                    Failure::CaError { why: why.to_string() }
+                }
+                error => error.into(),
+            })?
         }
     };
     if let Some(cluster) = cluster {
