@@ -22,7 +22,7 @@ use crate::common::console::json_header;
 use crate::common::console::{write_count, write_line};
 use crate::common::protect_memory;
 use access::Person;
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use directory::RestoringDirectory;
 pub(super) use images::chunk_copier;
 pub(super) use incarnation::{ChangesKeptAcrossRestore, ImageRestoreTiming, RestoreChoices, RestoredMailPolicy};
@@ -37,7 +37,6 @@ use plantao_node_raft::transport::{InstallError, TlsReloader};
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::security::computers;
 use plantao_node_rules::{ChunkId, NodeId, View};
-use plantao_node_store::crypto::RecoveryKey;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::{FormatLevelMark, NodeIdentity};
 use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
@@ -80,10 +79,18 @@ pub fn run(arguments: &RestoreArguments, runtime: &Handle) -> anyhow::Result<()>
     let config = arguments.config.load()?;
     let archive = &arguments.archive;
     let choices = RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
-    restore_node(&config, archive, &archive.recovery_key()?, choices, arguments.output, runtime)?;
+    let sources = archive.open_archives(&archive.recovery_key()?, runtime)?;
+    restore_node(&config, archive, &sources, choices, arguments.output, runtime)?;
     if arguments.output == Output::Text {
         write_line(Phrase("server-next-plantaod-run-then-plantao"))?;
     }
+    Ok(())
+}
+
+/// Fails unless the archives are of the cluster that is named `cluster`.
+pub(super) fn check_cluster_name(sources: &ArchiveSources, cluster: &str) -> anyhow::Result<()> {
+    let archived = &sources.newest_head().grant.cluster;
+    ensure!(archived == cluster, text!("server-archive-of-cluster", network = archived, cluster));
     Ok(())
 }
 
@@ -91,26 +98,25 @@ pub fn run(arguments: &RestoreArguments, runtime: &Handle) -> anyhow::Result<()>
 pub(super) fn restore_node(
     config: &Config,
     archive: &ArchiveArguments,
-    recovery_key: &RecoveryKey,
+    sources: &ArchiveSources,
     choices: RestoreChoices<'_>,
     output: Output,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
     let _owner = ChownOnDrop::for_directory(&DataDir::new(&config.node.data_dir));
-    let sources = archive.open_archives(recovery_key, runtime)?;
     let mut scan = ChunkScan::default();
-    let node = RestoredNode::from_archive(config, &sources, archive.at, choices, |view| {
+    let node = RestoredNode::from_archive(config, sources, archive.at, choices, |view| {
         if choices.images == ImageRestoreTiming::Now {
-            scan = ChunkScan::scan_all_files(&sources, view, &mut chunk_copier(config, &sources)?)?;
+            scan = ChunkScan::scan_all_files(sources, view, &mut chunk_copier(config, sources)?)?;
         }
         Ok(scan.lost_chunks.clone())
     })?;
     let absent = match choices.images {
-        ImageRestoreTiming::Later => images::count_incomplete_images(&sources, &node.state)?,
+        ImageRestoreTiming::Later => images::count_incomplete_images(sources, &node.state)?,
         ImageRestoreTiming::Now => 0,
     };
     let revoked = sources.revoked_certificates()?;
-    let losses = BackupCopyLosses::collect(&sources, &node.replayed, &scan)?;
+    let losses = BackupCopyLosses::collect(sources, &node.replayed, &scan)?;
     let report = RestoreReport {
         absent,
         losses,
@@ -120,10 +126,10 @@ pub(super) fn restore_node(
         consents: node.consents_revoked,
         hidden: node.hidden_patients,
         computers: Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name)),
-        people: access::people_with_access(&sources, &node.state)?,
+        people: access::people_with_access(sources, &node.state)?,
         is_mail_held: plantao_node_rules::ops::backup::is_mail_held(&node.state)?,
     };
-    print_report(report, node.finish(runtime)?, &sources, archive, choices, output)
+    print_report(report, node.finish(runtime)?, sources, archive, choices, output)
 }
 
 /// The contents and the losses of a restored node.
@@ -235,9 +241,9 @@ impl RestoredNode {
         let head = sources.newest_head();
         let tls = load_certificates(config, &platform.clock)?;
         let node = match tls.identity() {
-            Identity::Node { cluster, id } if cluster.as_str() == head.grant.cluster => NodeId(id),
-            Identity::Node { cluster, .. } => {
-                bail!(text!("server-archive-of-cluster", network = head.grant.cluster, cluster))
+            Identity::Node { cluster, id } => {
+                check_cluster_name(sources, cluster.as_str())?;
+                NodeId(id)
             }
             other => bail!(text!("server-certificate-says-and-node-needs-one", other, cluster = head.grant.cluster)),
         };

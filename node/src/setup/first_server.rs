@@ -112,13 +112,18 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
         Some(archive) => archive.recovery_key()?,
         None => RecoveryKey::generate(&SystemEntropy),
     };
+    // The archives are checked first, because the next step makes the operator write down an unlock code.
+    let sources = archive.as_ref().map(|archive| archive.open_archives(&phrase, runtime)).transpose()?;
+    if let Some(sources) = &sources {
+        restore::check_cluster_name(sources, cluster_slug.as_str())?;
+    }
     let config = installation.write_keys_and_draft_config(&name, &ports, ServerRole::Unit)?;
     let ca = issue_certificates(&mut installation, &config, &cluster_slug, &medium, &phrase)?;
     installation.write_origin(&arguments.restore_description().unwrap_or_default())?;
     installation.claim_data_dir()?;
-    match &archive {
-        Some(archive) => {
-            restore::restore_node(&config, archive, &phrase, arguments.restore_choices(), Output::Text, runtime)?;
+    match archive.as_ref().zip(sources) {
+        Some((archive, sources)) => {
+            restore::restore_node(&config, archive, &sources, arguments.restore_choices(), Output::Text, runtime)?;
         }
         None => {
             let platform = Platform::default();

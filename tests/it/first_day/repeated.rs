@@ -73,6 +73,9 @@ fn restore_is_idempotent(site: &mut SimulatedSite) {
          --restore /media/backup --recovery-file papel.txt",
         site.address("reserva")
     );
+    // The unlock code has no place to go, so this refusal shows that the name is checked before a code is made.
+    let misnamed = restore.replace("--network clinica", "--network outra") + " --card-file missing/codigo";
+    assert_refused(site, "reserva", &misnamed, 1, "run setup with --network clinica");
     let mut restoring = site.spawn("reserva", &restore);
     site.adopt_processes("reserva", &mut restoring);
     restoring.expect_success();
@@ -123,5 +126,11 @@ fn cli_commands_are_idempotent(site: &SimulatedSite) {
     // A revoked certificate is not "as asked".
     issue_program_command(site, "perdido", "--role reception");
     site.run(OFFICE, "plantao pki revoke perdido --yes");
-    assert_refused(site, OFFICE, "plantao pki issue --name perdido --role reception --out .", 1, "perdido.key");
+    assert_refused(
+        site,
+        OFFICE,
+        "plantao pki issue --name perdido --role reception --out .",
+        1,
+        "perdido.key already exists, and pki issue replaces no key",
+    );
 }
