@@ -1647,7 +1647,7 @@ code-OPEN_QUOTE = a double quote opens here and never closes
 
 code-EXTRA_VALUES = the row has more values than the table has columns
     .fix = put a value that contains the separator into double quotes, and delete all columns after the first 1,024
-    .why = usually a value contains an unquoted comma or semicolon, which shifts the later values into the wrong columns.
+    .why = usually a value contains an unquoted comma or semicolon, which shifts the later values into the wrong columns. A note that seems to go on in the next column counts as such a value.
 
 code-UNKNOWN_TABLE = the columns do not show whether this is a table of patients, bookings, records or files
     .fix = give the columns titles such as Nome, Data and Hora, or match them with --columns

@@ -1663,7 +1663,7 @@ code-OPEN_QUOTE = as aspas abrem aqui e não fecham
 
 code-EXTRA_VALUES = a linha tem mais valores do que a planilha tem colunas, ou a planilha tem colunas demais
     .fix = ponha entre aspas o valor que contém vírgula ou ponto e vírgula, e apague as colunas depois da 1.024ª
-    .why = em geral um valor tem vírgula ou ponto e vírgula sem aspas, o que desloca os valores seguintes para as colunas erradas.
+    .why = em geral um valor tem vírgula ou ponto e vírgula sem aspas, o que desloca os valores seguintes para as colunas erradas. Uma evolução que parece continuar na coluna seguinte conta como um valor desses.
 
 code-UNKNOWN_TABLE = pelas colunas, não dá para saber se a planilha é de pacientes, agenda, prontuários ou arquivos
     .fix = use títulos como Nome, Data e Hora, ou diga o que é cada coluna com --columns

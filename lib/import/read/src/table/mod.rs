@@ -216,9 +216,13 @@ impl Table {
         }
     }
 
-    /// Whether a separator without quotes has cut a row's clinical text, and pushed an empty value beyond the titles.
+    /// Whether a separator without quotes has cut a row's clinical text. Either it has pushed an empty value beyond the titles,
+    /// or the row omits its empty values and the sentence goes on in the next column.
     fn is_text_cut_by_separator(&self, row: &Row) -> bool {
-        row.cells.len() > self.headings.len() && row.cut_at.is_some_and(|column| self.is_clinical_text(column))
+        row.cut_at.filter(|column| self.is_clinical_text(*column)).is_some_and(|column| {
+            row.cells.len() > self.headings.len()
+                || row.cells.get(column + 1).is_some_and(|next| next.trim_start().starts_with(char::is_lowercase))
+        })
     }
 
     /// Whether a row of a table of records ends within its clinical text.

@@ -56,6 +56,8 @@ fn a_note_that_an_unquoted_separator_has_cut_is_refused() {
     let text = "Paciente;Data;Evolução;Profissional\nAna;15/01/2025;Dor; não usar calor;\n";
     assert_eq!(read_table(text).summary(), ["2 ExtraValues"]);
     assert_ne!(read_table(&text.replace("Dor", "\"Dor\"")).summary(), ["2 ExtraValues"]);
+    assert_eq!(read_table(&text.replace("calor;", "calor")).summary(), ["2 ExtraValues"]);
+    assert_ne!(read_table(&text.replace("não usar calor;", "Bia Lima")).summary(), ["2 ExtraValues"]);
 }
 
 #[test]
