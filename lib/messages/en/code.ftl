@@ -2005,4 +2005,4 @@ code-UNQUOTED_BREAK = a text goes on in the next line without quotes
 
 code-FORMATTED_TEXT = this text would say something else without its formatting
     .fix = replace that cell of the original file with the text that a person reads, and import the file again
-    .why = a chart stores plain text. This RTF or HTML has struck-out or hidden words, a footnote, an exponent or a font of symbols, is cut off, or encodes its characters in a way that the import does not read.
+    .why = a chart stores plain text. This RTF or HTML has struck-out or hidden words, a footnote, an exponent, a formula or a font of symbols, is cut off, or encodes its characters in a way that the import does not read.

@@ -2046,4 +2046,4 @@ code-UNQUOTED_BREAK = um texto continua na linha seguinte, sem aspas
 
 code-FORMATTED_TEXT = sem a formatação, este texto diria outra coisa
     .fix = troque essa célula do arquivo original pelo texto que uma pessoa lê, e importe o arquivo de novo
-    .why = o prontuário guarda texto simples. Este RTF ou HTML tem palavras riscadas ou ocultas, nota de rodapé, expoente ou fonte de símbolos, está cortado, ou codifica os caracteres de um modo que a importação não lê.
+    .why = o prontuário guarda texto simples. Este RTF ou HTML tem palavras riscadas ou ocultas, nota de rodapé, expoente, fórmula ou fonte de símbolos, está cortado, ou codifica os caracteres de um modo que a importação não lê.

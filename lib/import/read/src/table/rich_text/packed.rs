@@ -41,7 +41,8 @@ pub(crate) fn cell_to_text(cell: &str, images: &mut Vec<String>) -> Result<Plain
     if is_garbled { Err(Fault::FormattedText) } else { Ok(plain) }
 }
 
-/// Whether an HTML tag strikes words out, hides them, raises a digit, counts backwards or chooses a font of symbols. Each would vanish with its tag.
+/// Whether an HTML tag strikes words out, hides them, raises a digit, counts backwards, holds a formula or chooses a font of
+/// symbols. Each would vanish with its tag.
 fn has_meaning_in_its_style(cell: &str) -> bool {
     let shown = html::strip_hidden(cell);
     let tags = Vec::from_iter(shown.split('<').skip(1).filter_map(|piece| piece.split_once('>')));
@@ -57,7 +58,9 @@ fn has_meaning_in_its_style(cell: &str) -> bool {
             let is_blank = *content == "&nbsp;" && tags.get(at + 1).is_some_and(|(next, _)| next.starts_with('/'));
             let is_hidden = (tag.contains("display:none") || tag.contains("visibility:hidden")) && !is_blank;
             let is_reversed = tag.starts_with("ol") && tag.contains("reversed");
-            is_raised || is_hidden || is_reversed || (selects_symbol_font(&tag) && !is_bullet(at))
+            // Quill stores a formula in an attribute.
+            let is_formula = tag.contains("ql-formula");
+            is_raised || is_hidden || is_reversed || is_formula || (selects_symbol_font(&tag) && !is_bullet(at))
         })
 }
 

@@ -172,6 +172,7 @@ fn a_note_whose_formatting_changes_its_meaning_is_refused() {
         "<p>10<span style='vertical-align: super'>3</span> UFC</p>",
         "<p>Dose 10<span style='display:none'>0</span> mg</p>",
         "<ol reversed><li>Dois</li><li>Um</li></ol>",
+        "<p>Dose <span class='ql-formula' data-value='10^3'></span> UI</p>",
         r"{\rtf1{\pict 89}}",
         r"{\rtf1\mac Press\'8bo}",
         r"{\rtf1\ansi\ansicpg850 Press\'c6o}",
