@@ -223,10 +223,14 @@ async fn a_database_in_use_and_a_second_computer_never_count_as_a_complete_backu
     })
     .await;
 
-    let insert = "while sqlite3 exames/indice '.timeout 9000' 'insert into exames values (randomblob(900))'; do sleep 0.05; done";
+    // This mode keeps the journal between writes, so that restic always finds one.
+    let insert = "while sqlite3 exames/indice '.timeout 9000' 'pragma journal_mode=truncate' \
+                  'insert into exames values (randomblob(900))' >/dev/null; do sleep 0.05; done";
     host.servers.push(ChildProcess { child: host.shell(insert).spawn().unwrap() });
     assert!(host.run(3, &format!("{PROGRAM} backup")).contains("exames/indice (it is a database that changed"));
     host.run(0, &format!("echo sqlite $PWD/exames/indice >> {CONFIG}/sources && {PROGRAM} backup"));
+    let stored = host.run(0, &format!("{PROGRAM} restic ls latest"));
+    assert!(stored.contains("exames/indice") && !stored.contains("indice-journal"), "{stored}");
     host.save_cli_output(&fixture, "restore.sh", "restore servidor --lang en", &[]);
     host.run(0, "sh restore.sh files && cmp plantao-restore-servidor/$PWD/exames/indice $(find plantao-restore-servidor -name dump)");
     assert_eq!(host.run(0, "sqlite3 plantao-restore-servidor/$PWD/exames/indice 'pragma integrity_check'"), "ok\n");

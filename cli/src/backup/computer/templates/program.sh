@@ -277,6 +277,8 @@ backup() {
             mkdir "$dumps/$count-$kind"
             printf '%s\n' "$name" >"$dumps/$count-$kind/name"
             "dump_$kind" "$name" "$dumps/$count-$kind"
+            # {{O dump dispensa o diário, e o restic falha se ele some durante a leitura.|The dump needs no journal, and restic fails if the journal vanishes during the read.}}
+            [ "$kind" != sqlite ] || set -- "$@" --exclude "$(sed 's/[][*?\\]/\\&/g' "$dumps/$count-$kind/name")-journal"
             ;;
         *) fail "{{esta linha de $config/sources não foi entendida|this line of $config/sources is not understood}}: $line" ;;
         esac
