@@ -5,9 +5,10 @@ use crate::archive::BackupFixture;
 use plantao_client::services::ActingPerson;
 use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1 as wire;
-use plantao_test_harness::clinic::world::{DAY, refusal_code};
+use plantao_test_harness::clinic::world::{DAY, random_id, refusal_code};
 use plantao_test_harness::wait::until;
 
+const UNKNOWN_OBJECT: u32 = 1201;
 const NO_LINK: u32 = 1803;
 const NEEDS_MANAGER: u32 = 1813;
 
@@ -114,4 +115,6 @@ async fn reception_revokes_a_consent_without_reading_its_content() {
         if views.iter().map(|access| access.repetitions + 1).sum::<u32>() == 150 { Ok(views) } else { Err(views) }
     });
     assert!(views.await.len() <= 2, "one for each day, and midnight may fall between them");
+    let mistyped = wire::ListAccessesRequest { patient_id: random_id().to_wire(), ..Default::default() };
+    assert_eq!(refusal_code(officer.patient_accesses(mistyped).await), UNKNOWN_OBJECT);
 }
