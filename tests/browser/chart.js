@@ -64,7 +64,7 @@ for (const wrong of [{ nascimento: "2085-01-01" }, { email: "maria@" }]) await j
 const note = { paciente: bianca, novo: randomUUID(), texto: `Látex\n${HOSTILE}`, tipo: "alergia" };
 for (let n = 0; n < 2; n++) await eduardo.post(chart, note);
 assert.equal((await read(eduardo, chart)).match(/Alergia: Látex/g).length, 1);
-for (const refused of [{ texto: "outro texto" }, { novo: randomUUID(), texto: "longo ".repeat(9_000) }, { novo: randomUUID(), data: "2999-01-01", horario: "10:00" }]) {
+for (const refused of [{ texto: "outro texto" }, { novo: randomUUID(), texto: "longo ".repeat(9_000) }, { novo: randomUUID(), data: "2999-01-01", horario: "10:00" }, { novo: randomUUID(), data: "1926-01-01", horario: "10:00" }]) {
   const { text } = await eduardo.post(chart, { ...note, texto: "do futuro", ...refused }, 422);
   assert(text.includes(`>${(refused.texto ?? "do futuro").trim()}</textarea>`));
 }

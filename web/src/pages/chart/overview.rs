@@ -23,6 +23,7 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use data_encoding::HEXLOWER;
+use jiff::civil::Date;
 use plantao_client::Id;
 use plantao_client::services::LOCAL;
 use plantao_net::time::format_rfc3339;
@@ -201,6 +202,12 @@ async fn add_note(req: &StaffRequest) -> Result<(), Problem> {
     let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
     let note = NoteKind::from_form_value(fields.get("tipo"));
     let text = record::typed_text(fields)?;
+    // A mistyped year would bury the note at the end of the chart, and the page cannot correct a note's date.
+    if fields.has("data") {
+        let day: Date = fields.parsed("data")?;
+        let birth_date = read_patient(req, patient.to_wire()).await?.who.birth_date;
+        refuse_if(day.to_string() < birth_date, "A data da evolução é anterior ao nascimento. Confira o ano.")?;
+    }
     let request = new_record(req, record_id.clone(), note, |patient, time| note.to_document(patient, time, text))?;
     let written = notes::editable_text(&request.document);
     match req.client.add_record(request).await.map(|written| req.track_write(written)) {
