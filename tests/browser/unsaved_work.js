@@ -205,6 +205,18 @@ await visit(`/prontuario?paciente=${right}`);
 await until(async () => !(await page.evaluate("Object.keys(sessionStorage).join()")).includes("draft:"));
 assert.deepEqual(await waitingWork(), ["", 0]);
 
+// A photograph that goes by itself from the merged chart is stored for the patient that it was taken for.
+await choosePhotos(page, "Depois", { "cleonice-depois.jpg": after });
+await page.locator(".tray canvas").waitFor();
+await visit("/agenda");
+await sees(page, "1 foto não salva: Cleonice Brum");
+software(`consent grant --patient ${right} --unit centro --purpose clinical-images --from 2020-01-01 --document termo.txt`);
+await merge("juntar");
+await visit(`/prontuario?paciente=${wrong}`);
+await sees(page, "Foto guardada em dois locais");
+await merge("separar");
+assert.deepEqual([wrong, right].map((id) => software(`image list --patient ${id}`).images.length), [0, 1]);
+
 // A registration in the agenda's panel returns after the lock, and still leads to its time.
 await visit("/agenda");
 await searchAt(page, "11:00", "Otávio");

@@ -1,8 +1,8 @@
 // Adds photographs without leaving the page. Each is held at once (held.js). With a consent it goes to the server by itself, and
 // otherwise it waits in the form until the person records one.
 
-import { held, hold, newName, release } from "./held.js";
-import { LAST, element, involvedIds, recovered, registrations } from "./tab.js";
+import { held, hold, newName, patientOf, release } from "./held.js";
+import { LAST, element, recovered, registrations } from "./tab.js";
 import { ask } from "./unsaved.js";
 import { sendFile, showProblem, whileSending } from "./upload.js";
 
@@ -164,6 +164,7 @@ async function send() {
     for (const photo of waiting) {
       tried.add(photo);
       for (const [name, value] of photo.values) body.set(name, value);
+      body.set("paciente", patientOf(photo.name));
       const answer = await sendFile(form, body, photo.file, saved + waiting.size > 1 ? ` ${tried.size} de ${saved + waiting.size}` : "");
       if (!answer.next) {
         photo.wasQuestioned ||= answer.separated;
@@ -177,8 +178,11 @@ async function send() {
       for (const name of ["assinado", "termo"]) body.delete(name);
       await Promise.all([dropTerm(), remove(photo)]);
     }
+    const confirmation = new URL(next.replace("quantos=1", `quantos=${saved}`) || form.action, location.href);
+    // The answer names the photograph's registration, which may have been separated from this page's.
+    confirmation.searchParams.set("paciente", patient);
     // After a refusal too, because the consent may have been revoked.
-    const isFresh = await refresh(new URL(next.replace("quantos=1", `quantos=${saved}`) || form.action, location.href).search);
+    const isFresh = await refresh(confirmation.search);
     if (!isFresh) problem ??= { what: "O envio terminou, mas a página não se atualizou.", fix: "Confira em Fotos antes de apagar algo do aparelho." };
   });
   isSending = false;
@@ -221,8 +225,11 @@ addEventListener("beforeunload", (event) => {
 recovered.then(async () => {
   const photos = [];
   for (const id of registrations) {
-    (await held(`${id}-termo`)).forEach(restoreTerm);
-    photos.push(...(await held(id)));
+    const terms = await held(`${id}-termo`);
+    terms.forEach(restoreTerm);
+    // The signed term goes with the first photograph, so that one must be of the same registration.
+    if (terms.length > 0) photos.unshift(...(await held(id)));
+    else photos.push(...(await held(id)));
   }
-  await proceed(photos.map((photo) => add({ ...photo, values: [...new Map(photo.values).set("juntos", involvedIds(photo.values))] }, true)));
+  await proceed(photos.map((photo) => add(photo, true)));
 });

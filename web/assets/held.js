@@ -21,6 +21,9 @@ const rowOf = (name) => name.slice(name.lastIndexOf(":") + 1);
 /** @param {string} patient @returns {string} */
 export const newName = (patient) => `${OWN}foto-${patient}:${Date.now()}_${crypto.randomUUID()}`;
 
+/** The registration that a photograph was taken for. A merge never changes it. @param {string} name @returns {string} */
+export const patientOf = (name) => name.slice(`${OWN}foto-`.length, name.lastIndexOf(":"));
+
 /** Says whether it will outlive this page. @param {Photo} photo @param {import("./tab.js").Item["notice"]} notice @returns {Promise<boolean>} */
 export async function hold({ name, file, values }, notice) {
   if (file.size > BYTES_MAX) return false;

@@ -174,11 +174,13 @@ async fn list_consents(
     Ok(all)
 }
 
-/// The consent that covers a new photograph, if there is one.
+/// The consent that covers a new photograph, if there is one. In a merged chart the registration's own consent comes first,
+/// because only that one stays with the photograph after a separation.
 pub(super) async fn find_image_consent(req: &StaffRequest, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     let find = async |read| {
         let all = list_consents(req, patient_id.clone(), read, ListPurpose::Read).await?;
-        Ok(all.into_iter().find(is_valid_for_images).and_then(|it| Id::from_wire(&it.id).ok()))
+        let best = all.into_iter().filter(is_valid_for_images).min_by_key(|it| it.patient_id != patient_id);
+        Ok(best.and_then(|it| Id::from_wire(&it.id).ok()))
     };
     // A stale read is safe, because the rules refuse a consent that was revoked meanwhile. But it may miss a consent that the
     // previous form granted a moment ago, through a node that has failed since.
