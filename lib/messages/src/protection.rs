@@ -14,6 +14,8 @@ pub const CERTIFICATES_LINE: &str = "certificates";
 pub const COMPUTERS_LINE: &str = "computers";
 pub const IMPORTS_LINE: &str = "imports";
 pub const SIGN_INS_LINE: &str = "sign-ins";
+pub const DRILL_RPO_LINE: &str = "drill-rpo";
+pub const DRILL_RTO_LINE: &str = "drill-rto";
 const RESTORED_NOTE: &str = "A rede foi restaurada, e não conhece as paradas entre o backup e a restauração.";
 
 #[derive(Clone, Debug, Default)]
@@ -221,8 +223,8 @@ impl ProtectionFacts {
             self.archive_line(),
             self.offline_backup_line(),
             self.drill_line(),
-            goal_line(("drill-rpo", "Perda no simulado (RPO)"), rpo, "Atualize o backup com mais frequência."),
-            goal_line(("drill-rto", "Tempo para restaurar (RTO)"), rto, "Use um disco ou computador mais rápido."),
+            goal_line((DRILL_RPO_LINE, "Perda no simulado (RPO)"), rpo, "Atualize o backup com mais frequência."),
+            goal_line((DRILL_RTO_LINE, "Tempo para restaurar (RTO)"), rto, "Use um disco ou computador mais rápido."),
             self.downtime_line(),
             report_line(
                 (CERTIFICATES_LINE, "Certificados"),

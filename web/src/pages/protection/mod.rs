@@ -22,7 +22,8 @@ use computers::ComputerCard;
 use plantao_client::retry::RetryPolicy;
 use plantao_messages::claims::Claim;
 use plantao_messages::protection::{
-    CERTIFICATES_LINE, COMPUTERS_LINE, COPIES_LINE, DOWNTIME_LINE, IMPORTS_LINE, SIGN_INS_LINE, format_duration,
+    CERTIFICATES_LINE, COMPUTERS_LINE, COPIES_LINE, DOWNTIME_LINE, DRILL_RPO_LINE, DRILL_RTO_LINE, IMPORTS_LINE,
+    SIGN_INS_LINE, format_duration,
 };
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
@@ -91,6 +92,10 @@ impl ProtectionPage<'_> {
         check_lines(self.report)
     }
 
+    fn is_drill_goal_missed(&self) -> bool {
+        has_drill_goal_advice(self.report)
+    }
+
     fn an_hour_ago(&self) -> i64 {
         self.report.now_ms - 3_600_000
     }
@@ -110,6 +115,12 @@ fn check_lines(report: &v1::GetProtectionResponse) -> Vec<&v1::ProtectionLine> {
         id => CHECK_LINES.contains(&id),
     };
     report.lines.iter().filter(is_shown).collect()
+}
+
+/// Whether the node has advice about a goal of the drill. [`check_lines`] shows these lines for a node of version 0.4.0.
+fn has_drill_goal_advice(report: &v1::GetProtectionResponse) -> bool {
+    let goals = [DRILL_RPO_LINE, DRILL_RTO_LINE];
+    report.lines.iter().any(|line| goals.contains(&line.id.as_str()) && !line.advice.is_empty())
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
@@ -168,5 +179,16 @@ mod tests {
         };
         assert_eq!([false, true].map(|stopped| shown([COPIES_LINE, DOWNTIME_LINE, "drill"], stopped)), [2, 1]);
         assert_eq!([false, true].map(|stopped| shown([""; 3], stopped)), [3, 0], "a node of 0.4.0");
+    }
+
+    #[test]
+    fn only_the_node_judges_the_goals_of_a_drill() {
+        let is_missed = |id: &str, advice: &str| {
+            let lines = vec![v1::ProtectionLine { id: id.into(), advice: advice.into(), ..Default::default() }];
+            let drill = Some(v1::ProtectionDrill { restored: true, rto_ms: 2, rto_goal_ms: 1, ..Default::default() });
+            has_drill_goal_advice(&v1::GetProtectionResponse { lines, drill, ..Default::default() })
+        };
+        assert!(is_missed(DRILL_RPO_LINE, "advice") && is_missed(DRILL_RTO_LINE, "advice"));
+        assert!(!is_missed(DRILL_RTO_LINE, "") && !is_missed(COPIES_LINE, "advice"));
     }
 }
