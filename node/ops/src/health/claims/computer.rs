@@ -36,6 +36,8 @@ pub(super) struct ServerEvidence {
 pub(super) struct ClusterEvidence {
     /// Without a majority, this node cannot tell a silent server from a failure of its own internet link.
     pub(super) has_majority: bool,
+    /// The outage tracker sees an outage. Self-checks stay good for some seconds more, which only delays the alarm.
+    pub(super) is_in_outage: bool,
     /// Set if full disks prevent all writes.
     pub(super) full_disks: Option<Finding>,
     /// How many more nodes may fail.
@@ -82,7 +84,11 @@ impl ServerEvidence {
             checks.has(SelfCheck::WouldNotStart).then(|| causes::WOULD_NOT_START.finding()),
             self.unsteady.clone(),
         ];
-        faults.into_iter().flatten().next().map_or(ClaimState::from_evidence(Claim::Saves, checks.age), Fails)
+        match faults.into_iter().flatten().next() {
+            Some(fault) => Fails(fault),
+            None if cluster.is_in_outage => ClaimState::without_evidence(),
+            None => ClaimState::from_evidence(Claim::Saves, checks.age),
+        }
     }
 
     /// Whether the node is a unit that reports that it lacks the root key.
@@ -175,6 +181,14 @@ mod tests {
             let checks = SelfCheckFlags::default().with(REQUIRED_CHECKS.map(|check| (check, check != *lacking)));
             assert_eq!(claims_that_hold(checks.with([(SelfCheck::ExpectsWebApp, true)])), [false; 3], "{lacking:?}");
         }
+    }
+
+    #[test]
+    fn saving_is_unknown_from_the_start_of_an_outage() {
+        let checks = SelfCheckFlags::default().with(REQUIRED_CHECKS.map(|check| (check, true)));
+        let unit = ServerEvidence { is_unit: true, self_checks: Some(checks), ..ServerEvidence::default() };
+        let cluster = ClusterEvidence { has_majority: true, is_in_outage: true, ..ClusterEvidence::default() };
+        assert!(matches!(unit.judge_can_save(&cluster), Unknown(_)));
     }
 
     #[test]

@@ -146,9 +146,11 @@ impl Claims {
         let links = links::known_links(consensus, &status);
         let servers = self.server_evidence(&status, &links)?;
         let is_somebody_silent = servers.iter().any(|(_, computer)| computer.self_checks.is_none());
+        let is_confirmed = self.shared.parts.outages.availability().is_confirmed;
         let cluster = ClusterEvidence {
-            has_majority: self.shared.parts.outages.availability().is_confirmed
-                || (status.leader.is_some() && !consensus.are_writes_stalled()),
+            has_majority: is_confirmed || (status.leader.is_some() && !consensus.are_writes_stalled()),
+            // A fault of this node's own disk is an outage too, but says nothing about the other servers.
+            is_in_outage: !is_confirmed && consensus.disk_fault(status.node).is_none(),
             full_disks: self.full_disks_finding(&status),
             spare: if is_somebody_silent { self.topology(&status, &links)?.fault_tolerance().unwrap_or(0) } else { 0 },
             node_in_maintenance: self.node_in_maintenance()?,

@@ -5,7 +5,6 @@ use crate::backup::proof;
 use crate::health::claims::causes;
 use crate::health::todo::{MemberFindings, TodoEntry, TodoList, TodoReport};
 use crate::signals::links;
-use crate::signals::outages::Availability;
 use plantao_messages::claims::Claim;
 use plantao_node_clinic::grpc::convert::ApiResult;
 use plantao_node_clinic::pipeline::board::subtract_duration;
@@ -113,7 +112,7 @@ fn site_reports(
         let leads = leader == Some(heard.node);
         let saves =
             report.claims.iter().find(|one| (one.kind.as_str(), one.node_id) == (Claim::Saves.name(), node.get()));
-        let state = saves.map_or(State::Unspecified, |saves| saving_state(saves, condition));
+        let state = saves.map_or(State::Unspecified, saving_state);
         let silence =
             known_links.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.get(), false));
         let is_seen_whole =
@@ -155,7 +154,7 @@ fn site_reports(
     report.members.iter().map(place).collect()
 }
 
-fn saving_state(saves: &v1::Claim, own: Availability) -> State {
+fn saving_state(saves: &v1::Claim) -> State {
     let silent = [
         causes::MEMBER_SILENT.name,
         causes::MEMBER_IN_MAINTENANCE.name,
@@ -163,9 +162,10 @@ fn saving_state(saves: &v1::Claim, own: Availability) -> State {
         causes::HUB_STOOD_IN.name,
     ];
     match saves.state() {
+        // The server answers, and the outage is too short for an alarm.
+        v1::claim::State::Unspecified if saves.cause == causes::NO_NEWS.name => State::CutOff,
         v1::claim::State::Unspecified => State::Unspecified,
-        v1::claim::State::Holds if own.is_confirmed => State::Works,
-        v1::claim::State::Holds => State::CutOff,
+        v1::claim::State::Holds => State::Works,
         _ if silent.contains(&saves.cause.as_str()) => State::Silent,
         _ if [causes::NO_MAJORITY.name, causes::PROVISIONAL.name].contains(&saves.cause.as_str()) => State::CutOff,
         v1::claim::State::Fails => State::Unfit,
