@@ -14,13 +14,13 @@ const BACK_UP: &str = "plantao backup attach /media/cofre/plantao";
 
 /// Makes the site's `/media` a shared mount until the value is dropped. Every `ip netns exec` of another test copies all mounts.
 /// Below a private mount, that copy outlives our `umount`, and keeps the loop device attached after the disk was "unplugged".
-struct SharedMedia {
+pub(super) struct SharedMedia {
     path: PathBuf,
 }
 
 impl SharedMedia {
     /// Ignores a failure, because a test that may not mount skips itself.
-    fn mount(site: &SimulatedSite) -> Self {
+    pub(super) fn mount(site: &SimulatedSite) -> Self {
         site.spawn("centro", "mkdir -p /media/ && mount --bind --make-shared /media/ /media/").wait_for_exit_code();
         Self { path: site.path("media") }
     }

@@ -2,8 +2,7 @@
 
 use super::checks::LAPTOP;
 use super::{DISKS, Year};
-use std::path::PathBuf;
-use std::process::Command;
+use crate::archive::disks::SharedMedia;
 
 /// A preloaded library that acknowledges each write to a file of the archive, but stores zeros.
 const DROP_WRITES: &str = r#"
@@ -22,22 +21,11 @@ ssize_t write(int file, const void *bytes, size_t length) {
 }
 "#;
 
-/// A mount point, whose disk is unmounted when the test ends.
-pub(super) struct MountPoint {
-    path: PathBuf,
-}
-
-impl Drop for MountPoint {
-    fn drop(&mut self) {
-        let _ = Command::new("umount").arg("--lazy").arg(&self.path).output();
-    }
-}
-
 impl Year {
     /// Mounts a real disk in place of each backup folder. The disks stay plugged in until they are swapped.
     pub(super) fn format_disks(&mut self) {
+        self.media = Some(SharedMedia::mount(&self.site));
         for disk in 0..DISKS {
-            self.ports.push(MountPoint { path: self.site.path(&format!("media/{disk}")) });
             self.site
                 .run(LAPTOP, &format!("mkdir /media/{disk} && truncate -s 96M disk{disk} && mkfs.ext4 -q disk{disk}"));
         }
@@ -45,21 +33,23 @@ impl Year {
     }
 
     fn plug_in(&self) {
-        for disk in 0..self.ports.len() {
+        for disk in 0..DISKS {
             self.site.run(LAPTOP, &format!("mount -o loop disk{disk} /media/{disk}"));
         }
     }
 
     fn unplug(&self) {
-        for disk in 0..self.ports.len() {
+        for disk in 0..DISKS {
             self.site.run(LAPTOP, &format!("umount /media/{disk}"));
         }
     }
 
     /// Unmounts and mounts the disks, so that the page cache holds nothing of them.
     pub(super) fn remount_disks(&self) {
-        self.unplug();
-        self.plug_in();
+        if self.media.is_some() {
+            self.unplug();
+            self.plug_in();
+        }
     }
 
     /// Both disks go to the drawer, which makes them offline, and each comes back at the other's mount point.

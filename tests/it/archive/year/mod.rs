@@ -10,6 +10,7 @@ mod power;
 mod servers;
 mod work;
 
+use super::disks::SharedMedia;
 use super::model::{SeededRng, seeds, site_with_programs};
 use crate::privacy::People;
 use plantao_test_harness::machine::clocks::has_faketime;
@@ -100,7 +101,7 @@ struct Disk {
 
 struct Year {
     /// This field comes first, so that the disks are unmounted before their directory is removed.
-    ports: Vec<media::MountPoint>,
+    media: Option<SharedMedia>,
     site: SimulatedSite,
     runtime: Runtime,
     people: Option<People>,
@@ -143,7 +144,7 @@ impl Year {
 
     fn with_units(units: usize, keys: KeyStorage, events: &[Event]) -> Self {
         let mut year = Self {
-            ports: Vec::new(),
+            media: None,
             site: site_with_programs(),
             runtime: Runtime::new().unwrap(),
             people: None,
