@@ -417,7 +417,6 @@ server-image-cannot-stored = an image cannot be stored: check the free space
 server-chunk-directory-cannot-made = the chunk directory cannot be made
 server-restored-database-rejected-step = the restored database rejected a step: { $outcome }
 server-archive-holds-no-cluster = the archive holds no cluster
-server-audit-trail-lacks-revocation = the audit trail lacks a revocation
 server-later-revocations = later revocations: { $files } files read
 server-snapshot-cannot-written = the snapshot cannot be written
 server-node-database-cannot-created = the node's database cannot be created

@@ -414,7 +414,6 @@ server-image-cannot-stored = não foi possível gravar uma imagem: confira o esp
 server-chunk-directory-cannot-made = não foi possível criar o diretório das imagens
 server-restored-database-rejected-step = o banco de dados restaurado recusou uma etapa: { $outcome }
 server-archive-holds-no-cluster = o backup não contém um cluster
-server-audit-trail-lacks-revocation = falta uma revogação na auditoria
 server-later-revocations = revogações posteriores: { $files } arquivos lidos
 server-snapshot-cannot-written = não foi possível gravar o snapshot
 server-node-database-cannot-created = não foi possível criar o banco de dados do nó

@@ -62,13 +62,21 @@ pub(crate) struct RestoreChoices<'a> {
     pub(crate) images: ImageRestoreTiming,
 }
 
+/// A consent that was revoked after the restored time.
+struct LaterRevocation {
+    at: ClusterTime,
+    /// Unknown if an earlier restore has dropped the entry of the audit trail.
+    author: Option<Actor>,
+    command: Command,
+    /// The rows that the revocation wrote originally.
+    rows: Changes,
+}
+
 /// The changes made after the restored time that neither a restore nor an extract may undo.
 #[derive(Default)]
 pub(crate) struct ChangesKeptAcrossRestore {
-    /// Each revocation has its original time and author. The oldest comes first.
-    revocations: Vec<(ClusterTime, Actor, Command)>,
-    /// The rows that `revocations` wrote originally.
-    revoked_consents: Changes,
+    /// The oldest comes first.
+    revocations: Vec<LaterRevocation>,
     /// The next unused node id. Certificates with lower ids may exist.
     next_node: u64,
     /// Rows that end access, protect a patient from erasure, or keep an erased patient from reappearing.
@@ -91,15 +99,17 @@ impl ChangesKeptAcrossRestore {
         for found in scan_rows::<ConsentRow>(restored, prefix::CONSENT) {
             let (consent, row) = found.map(|(id, row)| (ConsentId::from_bytes(id), row))?;
             if let Some(step) = rows::consent_version(&newest, consent, row.version + 1)?.filter(|step| step.revokes) {
+                let mut rows = Changes::new();
+                for key in [rows::consent_row_key(consent), rows::consent_version_key(consent, row.version + 1)] {
+                    rows.insert(key.clone(), newest.get(&key)?);
+                }
+                let author = consent_revoker(&newest, row.patient, consent)?;
                 let command =
                     Command::RevokeConsent(RevokeConsent { consent, seen_version: row.version, reason: step.content });
-                later.revocations.push((step.at, consent_revoker(&newest, row.patient, consent)?, command));
-                for key in [rows::consent_row_key(consent), rows::consent_version_key(consent, row.version + 1)] {
-                    later.revoked_consents.insert(key.clone(), newest.get(&key)?);
-                }
+                later.revocations.push(LaterRevocation { at: step.at, author, command, rows });
             }
         }
-        later.revocations.sort_by_key(|(at, ..)| *at);
+        later.revocations.sort_by_key(|revocation| revocation.at);
         for row in rows::certificates(&newest)?.iter().filter(|row| row.revoked_at.is_some()) {
             let key = rows::certificate_key(&row.certificate.serial);
             later.ended.insert(key.clone(), newest.get(&key)?);
@@ -119,8 +129,9 @@ impl ChangesKeptAcrossRestore {
     /// Returns the changes as rows, and the number of revoked consents. An extract starts no incarnation, so it takes the
     /// original rows of each revocation, and adds no entry to the audit trail.
     pub(crate) fn into_rows(mut self) -> (Changes, u64) {
-        self.ended.extend(self.revoked_consents);
-        (self.ended, self.revocations.len() as u64)
+        let count = self.revocations.len() as u64;
+        self.ended.extend(self.revocations.into_iter().flat_map(|revocation| revocation.rows));
+        (self.ended, count)
     }
 
     pub(super) fn give_up_chunks(&mut self, restored: &dyn View, lost: &[ChunkId]) -> anyhow::Result<()> {
@@ -163,15 +174,15 @@ impl ChangesKeptAcrossRestore {
     }
 }
 
-fn consent_revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::Result<Actor> {
+fn consent_revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::Result<Option<Actor>> {
     let wanted = (Action::Revoke, Object::Consent(consent), 0);
     let mut after = None;
     loop {
         let page = rows::audit_of_patient(view, patient, after, rows::PAGE_ROWS_MAX)?;
         if let Some((_, entry)) = page.iter().find(|(_, entry)| (entry.action, entry.object, entry.refusal) == wanted) {
-            return Ok(entry.actor);
+            return Ok(Some(entry.actor));
         }
-        let (last, _) = page.last().context(Phrase("server-audit-trail-lacks-revocation"))?;
+        let Some((last, _)) = page.last() else { return Ok(None) };
         after = Some(*last);
     }
 }
@@ -234,19 +245,21 @@ pub(super) fn begin_incarnation(
         Ok(done.outcome)
     };
     // Cluster time never goes back, so a revocation keeps its time only ahead of the entries that have the time of the restore.
-    // A revocation that needs the raised format level must follow them.
-    let mut deferred = Vec::new();
-    for (revoked_at, actor, command) in later.revocations {
-        let outcome = try_apply(revoked_at.clamp(replayed.time, at), actor, command.clone())?;
-        if !matches!(outcome, Outcome::Confirmed { .. }) {
-            deferred.push((actor, command));
+    // Its author may have needed a right of a later format level. The consent then gets its rows without an entry in the trail.
+    let mut unaudited = Changes::new();
+    for revocation in later.revocations {
+        let time = revocation.at.clamp(replayed.time, at);
+        let outcome = revocation.author.map(|author| try_apply(time, author, revocation.command)).transpose()?;
+        if !matches!(outcome, Some(Outcome::Confirmed { .. })) {
+            unaudited.extend(revocation.rows);
         }
     }
-    for (actor, command) in first.chain(lost_outboxes).chain(deferred) {
+    for (actor, command) in first.chain(lost_outboxes) {
         let outcome = try_apply(at, actor, command)?;
         let is_confirmed = matches!(outcome, Outcome::Confirmed { .. });
         ensure!(is_confirmed, text!("server-restored-database-rejected-step", outcome = format!("{outcome:?}")));
     }
+    rows.write(unaudited);
     let changes = rows.into_changes();
     let membership = Some(offline::encode_sole_voter_membership(applied, &member)?);
     state.apply(StateBatch { changes, applied, membership, chain: digest::CHAIN_START, last_time: at.millis() })?;
