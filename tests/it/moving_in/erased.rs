@@ -199,6 +199,13 @@ async fn assert_reads_succeed(world: &ClinicFixture, officer: &Cluster, erased: 
     assert_eq!(names_of_the_day(world).await, ["Cassiano Roriz"]);
     let accesses = v1::ListAccessesRequest { patient_id: id(), ..Default::default() };
     assert!(!officer.list_accesses(accesses).await.unwrap().accesses.is_empty());
+    // An empty page must not make the erased patient an unknown one.
+    let none = v1::ListAccessesRequest { patient_id: id(), after_sequence: 1 << 40, ..Default::default() };
+    assert!(officer.list_accesses(none).await.unwrap().accesses.is_empty());
+    for (from_sequence, is_empty) in [(0, false), (1 << 40, true)] {
+        let request = v1::ListEntriesRequest { patient_id: id(), from_sequence, ..Default::default() };
+        assert_eq!(officer.list_entries(request).await.unwrap().entries.is_empty(), is_empty);
+    }
 
     let scope = Some(v1::RestoreScope { unit_id: unit_id.clone(), ..Default::default() });
     let plan = software.plan_restore(v1::PlanRestoreRequest { scope, at_ms: began.time_ms }).await.unwrap();

@@ -117,4 +117,6 @@ async fn reception_revokes_a_consent_without_reading_its_content() {
     assert!(views.await.len() <= 2, "one for each day, and midnight may fall between them");
     let mistyped = wire::ListAccessesRequest { patient_id: random_id().to_wire(), ..Default::default() };
     assert_eq!(refusal_code(officer.patient_accesses(mistyped).await), UNKNOWN_OBJECT);
+    let mistyped = wire::ListEntriesRequest { patient_id: random_id().to_wire(), ..Default::default() };
+    assert_eq!(refusal_code(officer.list_entries(mistyped).await), UNKNOWN_OBJECT);
 }

@@ -9,7 +9,6 @@ use crate::pipeline::profiles::{certificates_by_actor, short_name};
 use crate::pipeline::{Error, Result};
 use plantao_net::time::ZONE_DEFAULT;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, visit_patient_audit};
-use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::BTreeMap;
@@ -47,9 +46,8 @@ impl Audit<'_> {
         let actor = *actor;
         let listing = self.blocking(move |requests| Audit::new(requests).named_accesses(&actor, query));
         let accesses = listing.await.map_err(|_| Error::Damaged)??;
-        // An empty list says that nobody saw the patient, so a mistyped id must not give one. An erased patient keeps a row.
-        if accesses.is_empty() && rows::patient(self.view(), query.patient)?.is_none() {
-            return Err(Error::NotFound(ObjectKind::Patient));
+        if accesses.is_empty() {
+            self.require_known_patient(query.patient)?;
         }
         Ok(accesses)
     }

@@ -4,6 +4,7 @@ use super::Audit;
 use crate::pipeline::{Consistency, Error, Requests, Result, is_allowed};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, verify_chain};
+use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::model::row::ViewResult;
 use plantao_node_rules::rows::AuditStart;
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, rows};
@@ -108,11 +109,20 @@ impl Audit<'_> {
                 }
             }
             if last {
+                if let Some(patient) = filter.patient.filter(|_| entries.is_empty()) {
+                    self.require_known_patient(patient)?;
+                }
                 return Ok(AuditPage { entries, next_sequence: 0 });
             }
             tokio::task::yield_now().await;
         }
         Ok(AuditPage { entries, next_sequence })
+    }
+
+    /// Refuses an id that belongs to no patient, because an empty list would say that nobody saw the patient. An erased or merged
+    /// patient keeps a row.
+    pub(super) fn require_known_patient(&self, patient: PatientId) -> Result {
+        rows::patient(self.view(), patient)?.map(drop).ok_or(Error::NotFound(ObjectKind::Patient))
     }
 
     /// Refuses a watch that would never show anything, and audits the refusal. That is the case if the caller may read none of
