@@ -109,10 +109,8 @@ pub(super) async fn update_applies_source_changes_but_keeps_staff_edits(world: &
     assert_eq!(demographics_of(&software, "Eulália").await.phones, ["11977770000"]);
 
     undo(&software, &report).await;
-    let before = vec![vec![(day(9), Booked)], vec![(day(10), Booked), (day(11), Cancelled)], of_fausto(Booked)];
-    let (born, is_corrected, mut agenda) = read_state().await;
-    // A list may leave out what an undo cancelled.
-    agenda[1].resize(2, (day(11), Cancelled));
+    let before = vec![vec![(day(9), Booked)], vec![(day(10), Booked)], of_fausto(Booked)];
+    let (born, is_corrected, agenda) = read_state().await;
     assert_eq!((born.as_str(), is_corrected, agenda), ("1985-03-15", false, before));
     assert_eq!(tallies(&folder.import(&software, &update).await)[2..], tallies(&report)[2..]);
 }

@@ -9,6 +9,8 @@ use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
+use plantao_node_rules::clinic::imports::ImportSubject;
+use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
 use plantao_node_rules::{rows, *};
@@ -93,6 +95,24 @@ impl Agenda<'_> {
             // A professional may work in two units, and this caller may not see the other unit's bookings.
             bookings.retain(|(_, row)| is_allowed(actor, Module::Agenda, Action::Read, Some(row.slot.unit)));
         }
-        Ok((bookings, last))
+        let mut listed = Vec::new();
+        for (id, row) in bookings {
+            if !self.is_from_undone_import(id, &row)? {
+                listed.push((id, row));
+            }
+        }
+        Ok((listed, last))
+    }
+
+    /// Whether the undo of an import has cancelled the booking that the import brought. The patient's agenda keeps such a booking
+    /// for the audit trail only, because a list would suggest that the patient had cancelled.
+    fn is_from_undone_import(&self, id: AppointmentId, row: &rows::AppointmentRow) -> Result<bool> {
+        if row.state != AppointmentState::Cancelled {
+            return Ok(false);
+        }
+        let mark = rows::import_mark(self.view(), ImportSubject::Booking(id))?;
+        let retired = mark.filter(|mark| mark.is_superseded && mark.version == row.version);
+        let Some(import) = retired.and_then(|mark| mark.import) else { return Ok(false) };
+        Ok(rows::import(self.view(), import)?.is_some_and(|import| import.undone_at.is_some()))
     }
 }
