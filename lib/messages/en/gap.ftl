@@ -3,6 +3,7 @@ gap-undelivered = { $unit } has worked while cut off from the cluster, and has n
 gap-cut-off = This node has been out of contact with the cluster since { $since }. What other units did after that does not show here yet.
 gap-held-import = An import has held back data that may belong in this chart.
 gap-awaits-clinician = An import has brought clinical data that still waits for a clinician.
+gap-undone-allergy = An import was undone, and that removed or changed an allergy in this chart.
 gap-pending = A record that was written without internet still waits in a pending item.
 gap-same-cpf = Another registration has this CPF, and its records do not show here.
 gap-duplicate = A similar registration may be of the same person. Its records do not show here.

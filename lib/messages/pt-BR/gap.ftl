@@ -3,6 +3,7 @@ gap-undelivered = { $unit } trabalhou sem a rede e ainda não entregou tudo. O q
 gap-cut-off = Esta unidade está sem contato com a rede desde { $since }. O que as outras fizeram depois disso ainda não aparece aqui.
 gap-held-import = Uma importação reteve dados que podem ser deste prontuário.
 gap-awaits-clinician = Uma importação trouxe dados clínicos que ainda esperam um profissional de saúde.
+gap-undone-allergy = Uma importação foi desfeita, e isso retirou ou alterou uma alergia deste prontuário.
 gap-pending = Um registro feito sem internet ainda espera em Pendências.
 gap-same-cpf = Há outro cadastro com este CPF, e os registros dele não aparecem aqui.
 gap-duplicate = Há um cadastro parecido, que pode ser da mesma pessoa. Os registros dele não aparecem aqui.

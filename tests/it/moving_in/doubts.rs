@@ -143,6 +143,25 @@ pub(super) async fn remapped_allergy_column_is_reported_while_its_records_remain
     }
 }
 
+pub(super) async fn chart_warns_of_an_undone_allergy_until_the_corrected_import(world: &ClinicFixture) {
+    let (software, options) = (world.client_of("centro"), source_options("desfeita"));
+    let patients = "Código;Nome;Nascimento;Alergias\n1;Teodolinda Quaresmeira;07/03/1943;penicilina\n";
+    let folder = ExportFolder::with(&[("pacientes.csv", patients)]);
+    let wrong = folder.import(&software, &options).await;
+    let patient = patient_id_of(&software, "Teodolinda").await;
+    let note = world.record_request(plantao_test_harness::clinic::world::random_id(), patient);
+    software.add_record(note).await.unwrap();
+
+    // The chart's count includes the withdrawn allergy.
+    nightly::undo(&software, &wrong).await;
+    assert_eq!(records_and_gaps(&software, "Teodolinda").await, (2, vec![v1::GapKind::UndoneAllergy]));
+
+    assert_eq!(folder.import(&software, &options).await.records.new, 1);
+    assert_eq!(records_and_gaps(&software, "Teodolinda").await, (3, vec![]));
+    let documents = chart_documents(&software, patient).await;
+    assert_eq!(documents.iter().filter(|document| document.contains("penicilina")).count(), 1);
+}
+
 pub(super) async fn recorded_death_survives_an_export_that_lacks_it(world: &ClinicFixture) {
     let (software, options) =
         (world.client_of("centro"), ImportOptions { is_update: true, ..source_options("obitos") });

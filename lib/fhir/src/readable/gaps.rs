@@ -11,6 +11,7 @@ pub fn gap_sentences(lang: Lang, gaps: &[Gap], format_time: &dyn Fn(i64) -> Stri
         GapKind::CutOff => say!(lang, "gap-cut-off", since = format_time(gap.since_ms)),
         GapKind::HeldImport => say!(lang, "gap-held-import"),
         GapKind::AwaitsClinician => say!(lang, "gap-awaits-clinician"),
+        GapKind::UndoneAllergy => say!(lang, "gap-undone-allergy"),
         GapKind::Pending => say!(lang, "gap-pending"),
         GapKind::SameCpf => say!(lang, "gap-same-cpf"),
         GapKind::Duplicate => say!(lang, "gap-duplicate"),

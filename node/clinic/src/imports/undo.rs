@@ -10,6 +10,7 @@ use super::{ActorPerRole, Imports, ItemKind};
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::pipeline::{Draft, Error, Requests, Result};
+use crate::records::allergies::IMPORT_UNDO_REASON;
 use crate::undo::Undo;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda::RestoreTarget;
@@ -34,8 +35,6 @@ const ITEMS_AHEAD: usize = 128;
 const LISTED_MAX: usize = 20;
 /// The cursor of an undo while it is still removing held items.
 const BEFORE_ALL_ITEMS: ItemCursor = ItemCursor { undo_stage: 0, number: u64::MAX };
-/// The reason of an undo. It is in Portuguese because staff read it in the history of each object.
-const REASON: &str = "importação desfeita";
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum UndoMode {
@@ -245,13 +244,14 @@ impl ImportUndoer {
     async fn command_for(&self, action: UndoAction) -> Result<Option<Command>> {
         let requests = &self.requests;
         let undo = Undo::new(requests);
-        let reason = REASON.to_owned();
+        let reason = IMPORT_UNDO_REASON.to_owned();
         let draft = match action {
             UndoAction::Nothing | UndoAction::Leave(_) => return Ok(None),
             UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload(AbandonUpload { upload }))),
             UndoAction::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
             UndoAction::ReturnBookings { unit, items } => Draft::Plain(
-                undo.restore_bookings_command(self.restore_id(), unit, REASON, self.begun_at, items).await?,
+                undo.restore_bookings_command(self.restore_id(), unit, IMPORT_UNDO_REASON, self.begun_at, items)
+                    .await?,
             ),
             UndoAction::Block(blocking) => Draft::Plain(Command::BlockTime(blocking)),
             UndoAction::WithdrawRecord { id, seen } => {

@@ -37,6 +37,7 @@ pub enum ResponseGap {
     },
     HeldImport,
     AwaitsClinician,
+    UndoneAllergy,
     Pending,
     SameCpf,
     OwnUnit {

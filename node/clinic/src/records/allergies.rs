@@ -1,6 +1,7 @@
-//! Decides whether a patient's denial of allergies is still valid. Charts and patients' copies both use this module.
+//! Decides whether a patient's denial of allergies is still valid, and whether the undo of an import has left the allergies in
+//! doubt. Charts and patients' copies both use this module.
 //!
-//! The decision needs data that no reader gets: withdrawn records, import marks, and the charts of probable duplicates.
+//! The decisions need data that no reader gets: withdrawn records, import marks, and the charts of probable duplicates.
 //!
 //! Any allergy that is dated or changed later invalidates a denial, even a withdrawn one, because asking again costs
 //! one click. Undoing a merge invalidates the denial too, because it may be the other person's.
@@ -17,6 +18,10 @@ use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::clinic::wrong_merge::is_separated_since;
 use plantao_node_rules::{Actor, ClusterTime, PatientId, RecordId, Role, rows};
 use plantao_proto::fhir::ALLERGY;
+
+/// The reason of each version that the undo of an import writes. It is in Portuguese because staff read it in the object's
+/// history. It also identifies those versions, so it must not change.
+pub(crate) const IMPORT_UNDO_REASON: &str = "importação desfeita";
 
 const YEAR_MS: i64 = 365 * 86_400_000;
 /// The web app stores a denial within this time of the user's click.
@@ -107,6 +112,49 @@ impl Records<'_> {
             allergies.push((other, Some(is_present || self.has_allergy(other)?)));
         }
         Ok(allergies)
+    }
+
+    /// Whether the undo of an import has withdrawn or reverted an allergy, and nobody has recorded an allergy or a denial since.
+    /// An import of another source does not count, because it knows nothing of the lost allergy.
+    pub(super) fn has_undone_allergy(&self, patient: PatientId) -> Result<bool> {
+        let mut is_any_changed = false;
+        for registration in readable_registrations(self.view(), patient)? {
+            let records = records_of(self.view(), registration)?;
+            is_any_changed |= records.iter().any(|(_, row)| row.kind == ALLERGY && row.version > 1);
+        }
+        // Most charts need no decryption.
+        if !is_any_changed {
+            return Ok(false);
+        }
+        let (undone, mut answers): (Vec<_>, Vec<_>) =
+            self.allergy_records(patient)?.into_iter().partition(|(open, _)| open.reason == IMPORT_UNDO_REASON);
+        answers.retain(|(open, says)| !open.is_withdrawn && *says != AllergyStatus::Remark);
+        for (open, _) in undone {
+            let before = self.decrypt_record(open.id, open.row.clone(), open.version.saturating_sub(1))?;
+            if before.is_withdrawn || AllergyStatus::classify(&before.document) != AllergyStatus::Present {
+                continue;
+            }
+            let source = self.import_source_of(&open)?;
+            let mut is_answered = false;
+            for (answer, _) in &answers {
+                let other = self.import_source_of(answer)?;
+                let is_later = answer.made_at.unwrap_or(answer.written_at) > open.written_at;
+                is_answered |= is_later && (other.is_none() || other == source);
+            }
+            if !is_answered {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns the name of the source, if an import or its undo wrote this version of the record.
+    fn import_source_of(&self, open: &DecryptedRecord) -> Result<Option<String>> {
+        let mark = rows::import_mark(self.view(), ImportSubject::Record(open.id))?;
+        let Some(import) = mark.filter(|mark| mark.version == open.version).and_then(|mark| mark.import) else {
+            return Ok(None);
+        };
+        Ok(rows::import(self.view(), import)?.map(|row| row.source))
     }
 
     fn has_allergy(&self, patient: PatientId) -> Result<bool> {

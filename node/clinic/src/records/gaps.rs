@@ -34,6 +34,7 @@ impl Records<'_> {
         let own = [
             (held.iter().any(|item| !awaits_clinician(item)), ResponseGap::HeldImport),
             (held.iter().any(awaits_clinician), ResponseGap::AwaitsClinician),
+            (self.has_undone_allergy(patient)?, ResponseGap::UndoneAllergy),
             (undecided.has_clinical_write, ResponseGap::Pending),
             (!undecided.same_cpf.is_empty(), ResponseGap::SameCpf),
         ];

@@ -19,6 +19,7 @@ pub fn gaps_to_wire(gaps: Vec<ResponseGap>) -> Vec<v1::Gap> {
         }
         ResponseGap::HeldImport => plain(v1::GapKind::HeldImport),
         ResponseGap::AwaitsClinician => plain(v1::GapKind::AwaitsClinician),
+        ResponseGap::UndoneAllergy => plain(v1::GapKind::UndoneAllergy),
         ResponseGap::Pending => plain(v1::GapKind::Pending),
         ResponseGap::Duplicates(_) => plain(v1::GapKind::Duplicate),
         ResponseGap::Unindexed => plain(v1::GapKind::Unindexed),
