@@ -5,7 +5,7 @@ use crate::fake_node::{FakeNode, secret_id};
 use crate::transport::{TestCluster, generous_policy};
 use plantao_client::Cluster;
 use plantao_client::services::LOCAL;
-use plantao_import::{ImportReport, Importer, IssueKind, read_back};
+use plantao_import::{ImportOptions, ImportReport, Importer, IssueKind, read_back};
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_net::time::{TIME_MS_MIN, parse_rfc3339};
 use serde_json::{Value, json};
@@ -116,7 +116,8 @@ async fn a_named_source_has_its_own_id_space() {
     let who = |name: &str| json!({"name": [{"text": name}]});
     import(&cluster, &numbered_export("norte", who("Ana"))).await;
     let south = numbered_export("sul", who("Rui"));
-    let importer = Importer::new(&cluster).with_source(Some("sul".to_owned()));
+    let importer =
+        Importer::new(&cluster).with_options(ImportOptions { source: Some("sul".to_owned()), ..Default::default() });
     let report = importer.run(south.path(), &|_| {}).await.unwrap();
     assert!(report.is_clean() && report.records.new == 1 && report.patients.new == 1, "{report:?}");
     assert!(importer.run(south.path(), &|_| {}).await.unwrap().nothing_changed());

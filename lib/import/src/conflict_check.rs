@@ -76,7 +76,7 @@ pub async fn submit_conflicting_bookings(cluster: &Cluster, file: &Path) -> io::
     submit_conflicting_for_source(cluster, file, None).await
 }
 
-/// As [`submit_conflicting_bookings`], for bookings of the source `source` ([`super::Importer::with_source`]).
+/// As [`submit_conflicting_bookings`], for bookings of the source `source` ([`super::ImportOptions::source`]).
 ///
 /// # Errors
 /// When the file cannot be read.

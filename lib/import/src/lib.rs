@@ -214,13 +214,6 @@ impl Importer {
         Self { options, ..self }
     }
 
-    /// Sets [`ImportOptions::source`].
-    #[must_use]
-    pub fn with_source(mut self, name: Option<String>) -> Self {
-        self.options.source = name;
-        self
-    }
-
     /// Returns the corrections from this source's earlier imports. Open an export with them: see [`Corrections::layer_over`].
     ///
     /// # Errors

@@ -94,27 +94,6 @@ pub fn parse_in_zone(text: &str, zone: &TimeZone) -> Option<i64> {
     check_year_range(zone.to_ambiguous_zoned_datetime(civil).unambiguous().ok()?.timestamp().as_millisecond()).ok()
 }
 
-/// Reads a FHIR `date`, `dateTime` or `instant`: also `2016`, `2016-06` and `2016-06-01`, which mean their first
-/// instant in UTC.
-pub fn parse_fhir(text: &str) -> Result<i64, ParseTimeError> {
-    let date = match text.len() {
-        4 => format!("{text}-01-01"),
-        7 => format!("{text}-01"),
-        10 => text.to_owned(),
-        _ => return parse_rfc3339(text),
-    };
-    let shape = date.bytes().enumerate().all(|(at, byte)| match at {
-        4 | 7 => byte == b'-',
-        _ => byte.is_ascii_digit(),
-    });
-    if !shape {
-        return Err(ParseTimeError::Format);
-    }
-    let date: Date = date.parse().map_err(|_| ParseTimeError::Format)?;
-    let zoned = date.to_zoned_datetime(TimeZone::UTC).map_err(|_| ParseTimeError::OutOfRange)?;
-    check_year_range(zoned.timestamp().as_millisecond())
-}
-
 /// RFC 3339 in UTC, with milliseconds where there are any; `None` outside the years 1900 to 9999.
 pub fn format_rfc3339(ms: i64) -> Option<String> {
     check_year_range(ms).ok()?;
@@ -173,9 +152,6 @@ mod tests {
             assert_eq!(parse_rfc3339(bad), Err(ParseTimeError::Format), "{bad}");
         }
         assert_eq!(parse_rfc3339("1899-12-31T23:59:59Z"), Err(ParseTimeError::OutOfRange));
-        for bad in ["20x6", "2016-13", "2016-02-30", "2016/06/01", "-016"] {
-            assert_eq!(parse_fhir(bad), Err(ParseTimeError::Format), "{bad}");
-        }
     }
 
     #[test]
@@ -207,14 +183,6 @@ mod tests {
         for short in ["22/12/26 17:55", "26-12-22 17:55:01", "22/12/26"] {
             assert_eq!(parse_in_zone(short, &jiff::tz::TimeZone::UTC), None, "{short}");
         }
-    }
-
-    #[test]
-    fn a_partial_date_means_its_first_instant() {
-        assert_eq!(parse_fhir("1970"), Ok(0));
-        assert_eq!(parse_fhir("1970-02"), Ok(31 * 86_400_000));
-        assert_eq!(parse_fhir("1970-01-02"), Ok(86_400_000));
-        assert_eq!(parse_fhir("1970-01-02T00:00:00Z"), Ok(86_400_000));
     }
 
     #[test]

@@ -60,7 +60,8 @@ async fn restored_cluster_serves_at_once_and_loads_booked_patients_images_first(
     let officer = world.cluster.client("rede/dpo/encarregada", &["centro"]);
     until("one read in the trail, and none for the refused try", || async {
         let request = ListAccessesRequest { patient_id: tomorrow.to_wire(), ..Default::default() };
-        let entries = officer.patient_accesses(request).await.unwrap().into_iter().filter_map(|access| access.entry);
+        let entries =
+            officer.patient_accesses_with_gaps(request).await.unwrap().0.into_iter().filter_map(|access| access.entry);
         let reads = entries.filter(|entry| entry.action == "read" && entry.object_kind == "image").count();
         if reads == 1 { Ok(()) } else { Err(format!("{reads} reads")) }
     })

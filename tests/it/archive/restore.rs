@@ -166,7 +166,8 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
     assert_eq!(consents[0].revoked_ms, revoked[0].revoked_ms);
     let request =
         wire::ListAccessesRequest { read: Some(LINEARIZABLE), patient_id: patient.to_wire(), ..Default::default() };
-    let accesses = world.cluster.client("rede/auditor/fiscal", &["centro"]).patient_accesses(request).await.unwrap();
+    let accesses =
+        world.cluster.client("rede/auditor/fiscal", &["centro"]).patient_accesses_with_gaps(request).await.unwrap().0;
     let revocations = accesses.into_iter().filter_map(|access| access.entry).filter(|entry| entry.action == "revoke");
     assert_eq!(Vec::from_iter(revocations.map(|entry| entry.at_ms)), [revoked[0].revoked_ms]);
     let list = clinic.run_json(0, "plantao todo");

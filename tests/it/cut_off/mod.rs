@@ -293,7 +293,7 @@ async fn read_record(node: &Cluster, added: &wire::AddRecordRequest) -> Result<w
 
 async fn audit_trail(world: &ClinicFixture, patient: Id) -> Vec<wire::AuditEntry> {
     let request = wire::ListAccessesRequest { patient_id: patient.to_wire(), ..Default::default() };
-    let accesses = majority_client(world, "rede/dpo/encarregada").patient_accesses(request).await.unwrap();
+    let accesses = majority_client(world, "rede/dpo/encarregada").patient_accesses_with_gaps(request).await.unwrap().0;
     accesses.into_iter().filter_map(|access| access.entry).collect()
 }
 

@@ -2,7 +2,7 @@
 
 use super::People;
 use plantao_client::{Cluster, Id};
-use plantao_proto::admin::v1::Mail;
+use plantao_proto::admin::v1::{Mail, SetMailRequest};
 use plantao_proto::public::v1::{self as wire, AlertKind, DutyKind};
 use plantao_test_harness::clinic::world::{ClinicFixture, DAY, MINUTE, NOON, book_request, random_id, refusal_code};
 use plantao_test_harness::wait::until;
@@ -59,7 +59,8 @@ async fn unusual_access_raises_each_alert_once_across_a_failover() {
     let (officer, units) = (people.officer().await, ["centro", "jardins"]);
     let (server, from, to) = ("127.0.0.1:9".into(), "a@c.example".into(), vec!["dona@c.example".into()]);
     let operator = world.cluster.client("rede/operator/ti", &units);
-    operator.set_mail(Mail { server, from, to, ..Default::default() }).await.unwrap();
+    let mail = Some(Mail { server, from, to, ..Default::default() });
+    operator.change_mail(SetMailRequest { mail, ..Default::default() }).await.unwrap();
     let software = world.client_of("centro");
     for nth in 0..300 {
         let slot = world.centro.slot(0, NOON + nth as i64 * 2 * MINUTE, 2);

@@ -110,13 +110,13 @@ async fn reception_revokes_a_consent_without_reading_its_content() {
     let officer = people.officer().await;
     let views = until("the reads to reach the trail", || async {
         let request = wire::ListAccessesRequest { patient_id: patient_id.clone(), ..Default::default() };
-        let mut views = officer.patient_accesses(request).await.unwrap();
+        let mut views = officer.patient_accesses_with_gaps(request).await.unwrap().0;
         views.retain(|access| access.entry.as_ref().unwrap().object_kind == "agenda");
         if views.iter().map(|access| access.repetitions + 1).sum::<u32>() == 150 { Ok(views) } else { Err(views) }
     });
     assert!(views.await.len() <= 2, "one for each day, and midnight may fall between them");
     let mistyped = wire::ListAccessesRequest { patient_id: random_id().to_wire(), ..Default::default() };
-    assert_eq!(refusal_code(officer.patient_accesses(mistyped).await), UNKNOWN_OBJECT);
+    assert_eq!(refusal_code(officer.patient_accesses_with_gaps(mistyped).await), UNKNOWN_OBJECT);
     let mistyped = wire::ListEntriesRequest { patient_id: random_id().to_wire(), ..Default::default() };
     assert_eq!(refusal_code(officer.list_entries(mistyped).await), UNKNOWN_OBJECT);
 }

@@ -110,11 +110,6 @@ pub(super) mod calendar {
         let calendar = caps.calendar_for("cofre");
         for minute in [0, 1, 359, 480, 719, 1_080, 1_439] {
             let at = DayMinute::new(minute).unwrap();
-            let change = calendar.time_until_next_change(at);
-            assert!(change > Duration::ZERO && change <= Duration::from_secs(86_400), "{change:?}");
-            let until = u16::try_from(change.as_secs() / 60).unwrap();
-            let just_before = DayMinute::new((minute + until - 1) % 1_440).unwrap();
-            assert_eq!(calendar.cap(at), calendar.cap(just_before), "the cap changes earlier than that");
             let time = |bytes| calendar.estimate_transfer_time(at, bytes, 1 << 20);
             assert_eq!(time(0), Some(Duration::ZERO));
             match (time(1 << 20), time(1 << 30)) {
@@ -152,7 +147,7 @@ pub(super) mod numbers {
         assert!(day.as_ref().is_none_or(|day| day.is_empty() || day.len() == 10), "{day:?}");
         // An accepted day must exist in the client library's calendar too.
         if let Some(day) = day.as_ref().filter(|day| !day.is_empty()) {
-            assert!(plantao_net::time::parse_fhir(day).is_ok(), "{day} is no day");
+            assert!(plantao_net::time::parse_rfc3339(&format!("{day}T00:00:00Z")).is_ok(), "{day} is no day");
         }
         // A CPF with one wrong digit must be rejected.
         if let Some(cpf) = cpf.as_ref().filter(|cpf| !cpf.is_empty()) {
@@ -167,13 +162,11 @@ pub(super) mod numbers {
 
 /// Times in files and requests.
 pub(super) mod time {
-    use plantao_net::time::{TIME_MS_MAX, TIME_MS_MIN, format_rfc3339, parse_fhir, parse_rfc3339};
+    use plantao_net::time::{TIME_MS_MAX, TIME_MS_MIN, format_rfc3339, parse_rfc3339};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         [
             "2026-11-24T14:45:00-03:00",
-            "2016",
-            "2016-06",
             "2016-06-01",
             "1969-12-31T23:59:59.9999Z",
             "2026-11-24T14:45:00Z[UTC]",
@@ -185,11 +178,7 @@ pub(super) mod time {
 
     pub(crate) fn run(data: &[u8]) {
         let Ok(text) = std::str::from_utf8(data) else { return };
-        let fhir = parse_fhir(text);
-        if let Ok(ms) = parse_rfc3339(text) {
-            assert_eq!(fhir, Ok(ms), "a time with an offset is the same in a FHIR file");
-        }
-        let Ok(ms) = fhir else { return };
+        let Ok(ms) = parse_rfc3339(text) else { return };
         assert!((TIME_MS_MIN..=TIME_MS_MAX).contains(&ms));
         let written = format_rfc3339(ms).unwrap();
         // The last day of the year 9999 can be formatted but not parsed, as the parser documents.

@@ -1,8 +1,6 @@
 //! Bytes of images, as a program sends them.
 
-use plantao_node_store::chunks::content_type::{
-    ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, has_dicom_preamble, zero_dicom_preamble,
-};
+use plantao_node_store::chunks::content_type::{ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES};
 use plantao_node_store::chunks::thumbnail::{EDGE_PIXELS_MAX, make_thumbnail as make};
 
 /// Fuzzes the detection of an image's type. Client and node must agree, or a client could not predict that its upload is refused.
@@ -33,12 +31,6 @@ pub(super) mod kind_of_image {
         );
         let guessed = plantao_client::images::detect(data).map(plantao_client::images::mime_type);
         assert_eq!(guessed, kind.map(ContentType::as_str), "program and node see another image");
-        let mut exported = data.to_vec();
-        zero_dicom_preamble(&mut exported);
-        assert!(!has_dicom_preamble(&exported));
-        assert_eq!(ContentType::sniff(&exported), kind, "an export is something else");
-        let kept = if has_dicom_preamble(data) { DICOM_PREAMBLE_BYTES } else { 0 };
-        assert_eq!(exported.get(kept..), data.get(kept..), "an export changes more than the preamble");
         if let Some(named) = std::str::from_utf8(data).ok().and_then(ContentType::from_media_type) {
             assert_eq!(ContentType::from_media_type(named.as_str()), Some(named));
         }

@@ -318,12 +318,6 @@ impl CertificateAuthority {
         Ok(true)
     }
 
-    /// Adds a root and switches to it at once. The cluster must load the new bundle before it sees the new root's certificates.
-    pub fn rotate_root(&mut self, now: SystemTime) -> Result<()> {
-        self.add_root(now)?;
-        self.activate_pending_root().map(drop)
-    }
-
     /// Removes all but the current root from the bundle, so that readers of the new bundle refuse leaves under older roots. The
     /// old keys stay in the directory until an operator destroys them.
     pub fn retire_old_roots(&mut self) -> Result<()> {

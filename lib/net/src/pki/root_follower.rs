@@ -111,7 +111,8 @@ mod tests {
         assert!(follower.install(&load(), &answer(&ca, String::new()), now).unwrap().is_none());
         assert_eq!(follower.next_request(&load()).unwrap().request_pem, "");
 
-        ca.rotate_root(now).unwrap();
+        ca.add_root(now).unwrap();
+        ca.activate_pending_root().unwrap();
         follower.install(&load(), &answer(&ca, String::new()), now).unwrap().unwrap();
         let (before, request) = (load(), follower.next_request(&load()).unwrap());
         assert_eq!(request.trusted_roots.len(), 2);

@@ -136,7 +136,8 @@ fn damaged_ca_directory_is_refused() {
     let mut ca = CertificateAuthority::create(&slug("clinica"), pki, now).unwrap();
     let old_bundle = fs::read(pki.join("ca.crt")).unwrap();
     let old_key = root_key_path(pki, &CertificateIndex::read(pki).unwrap().root);
-    ca.rotate_root(now).unwrap();
+    ca.add_root(now).unwrap();
+    ca.activate_pending_root().unwrap();
     let key = root_key_path(pki, &CertificateIndex::read(pki).unwrap().root);
     assert_ne!(key, old_key);
     let damage = |file: &Path, bytes: &[u8]| {

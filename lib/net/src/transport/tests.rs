@@ -102,7 +102,8 @@ fn old_and_new_roots_are_trusted_together() {
     let mut ca = ca(directory.path());
     let old = ca.sign_unchecked(&leaf()).unwrap();
     let old_roots = ca.roots_pem().to_owned();
-    ca.rotate_root(SystemTime::now()).unwrap();
+    ca.add_root(SystemTime::now()).unwrap();
+    ca.activate_pending_root().unwrap();
     let new = ca.sign_unchecked(&leaf()).unwrap();
     load_credentials(&old, ca.roots_pem()).unwrap();
     load_credentials(&new, ca.roots_pem()).unwrap();

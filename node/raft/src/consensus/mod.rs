@@ -52,7 +52,7 @@ pub use time::{clock_skew as agreement, clocks, steady};
 
 pub use adapter::state_machine::AppliedProgress;
 pub(crate) use disk::timer::SLOW_PROBES_MIN;
-pub use forward::{ForwardError, Forwarder, LinearizeError};
+pub use forward::{ForwardError, Forwarder};
 pub use identity::peer_memory::{CallerConnection, Objection};
 pub use identity::suspension::Suspension;
 pub use leadership::leader_tasks::{ClockWarning, DueSwitchover, HandoverDriver, HandoverPlan, LeaderTasks};

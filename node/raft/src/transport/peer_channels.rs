@@ -119,7 +119,6 @@ struct OpenChannels {
 #[derive(Clone)]
 pub struct PeerChannels {
     tunnels: Tunnels,
-    routes: Arc<BTreeMap<u64, String>>,
     open: Arc<Mutex<OpenChannels>>,
 }
 
@@ -137,26 +136,17 @@ impl PeerChannels {
 
     /// Creates an empty set of channels that use every route that `tunnels` knows.
     pub fn with_tunnels(tunnels: Tunnels) -> Self {
-        Self { tunnels, routes: Arc::default(), open: Arc::default() }
+        Self { tunnels, open: Arc::default() }
     }
 
     pub fn tunnels(&self) -> &Tunnels {
         &self.tunnels
     }
 
-    /// Pins the addresses of these nodes, overriding the address that a caller passes. Use it where this node reaches a peer at
-    /// another address than the other nodes do, such as through a tunnel or a forwarded port.
-    #[must_use]
-    pub fn with_pinned_addresses(mut self, routes: BTreeMap<u64, String>) -> Self {
-        self.routes = Arc::new(routes);
-        self
-    }
-
-    /// Returns separate, direct-only channels with the same identity and routes, to probe an address without disturbing other
-    /// calls.
+    /// Returns separate, direct-only channels with the same identity, to probe an address without disturbing other calls.
     #[must_use]
     pub fn direct_only(&self) -> Self {
-        Self { routes: Arc::clone(&self.routes), ..Self::new(self.tunnels.tls().clone()) }
+        Self::new(self.tunnels.tls().clone())
     }
 
     /// Sends all later calls for `node` to `address`, overriding the address that a caller passes.
@@ -201,7 +191,7 @@ impl PeerChannels {
             return false;
         }
         let found_address = self.open.locked().found_addresses.get(&node).cloned();
-        let address = self.routes.get(&node).or(found_address.as_ref()).map_or(address, String::as_str);
+        let address = found_address.as_deref().unwrap_or(address);
         self.tunnels.tls().refuses_connections(address, time_max).await
     }
 
@@ -242,7 +232,7 @@ impl PeerChannels {
         let has_long_ping_timeout = self.tunnels.round_trips().to_peer(node) > PING_ROUND_TRIP_MAX;
         let mut open = self.open.locked();
         let OpenChannels { channels: channels_by_lane, found_addresses } = &mut *open;
-        let address = self.routes.get(&node).or_else(|| found_addresses.get(&node)).map_or(address, String::as_str);
+        let address = found_addresses.get(&node).map_or(address, String::as_str);
         if let Some(cached) = channels_by_lane.get_mut(&(node, lane))
             && cached.generation == generation
             && cached.address == address
@@ -292,12 +282,5 @@ impl PeerChannels {
             })
         };
         channel_with_dialer(Arc::new(dial), address, &options)
-    }
-
-    /// Closes the channels to a node that was removed, once the calls on them have ended.
-    pub fn forget_node(&self, node: u64) {
-        let mut open = self.open.locked();
-        open.channels.retain(|(id, _), _| *id != node);
-        open.found_addresses.remove(&node);
     }
 }

@@ -445,7 +445,8 @@ async fn withdrawing_a_root_after_rotation_ends_its_open_connections() {
     let old_channel = dial(&old_client, served.address, ExpectedServer::Node(1));
     call_health_check(old_channel.clone()).await.unwrap();
 
-    pki.ca.rotate_root(SystemTime::now()).unwrap();
+    pki.ca.add_root(SystemTime::now()).unwrap();
+    pki.ca.activate_pending_root().unwrap();
     let new_client = pki.client("unit/centro/reception/nova");
     call_health_check(dial(&new_client, served.address, ExpectedServer::Node(1)))
         .await
@@ -568,8 +569,6 @@ async fn each_lane_has_its_own_connection_and_reconnects_at_a_new_address() {
     let status =
         call_health_check(peers.channel(2, &moved.address.to_string(), Lane::Entries).unwrap()).await.unwrap_err();
     assert!(format!("{status:?}").contains("UnexpectedNode"), "{status:?}");
-    call_health_check(peers.channel(2, &address, Lane::Entries).unwrap()).await.unwrap();
-    peers.forget_node(2);
     call_health_check(peers.channel(2, &address, Lane::Entries).unwrap()).await.unwrap();
     assert!(peers.channel(2, "no-port", Lane::Entries).is_err());
 }

@@ -2,7 +2,7 @@
 //! It uses the signatures of the client library, so a node never refuses a type that the sender has recognised.
 //!
 //! The preamble of a DICOM file may hold anything, even the header of a program or of another image (PS3.10, 7.1). The node
-//! stores the preamble unchanged, because the bytes are evidence. Only an export may zero it.
+//! stores the preamble unchanged, because the bytes are evidence.
 
 use plantao_net::media_type;
 use plantao_text::{Phrase, Text};
@@ -86,13 +86,6 @@ pub fn has_dicom_preamble(head: &[u8]) -> bool {
         && head.iter().take(DICOM_PREAMBLE_BYTES).any(|byte| *byte != 0)
 }
 
-/// Zeroes the preamble of a DICOM file, for an export. Leaves other files unchanged.
-pub fn zero_dicom_preamble(head: &mut [u8]) {
-    if has_dicom_preamble(head) {
-        head.iter_mut().take(DICOM_PREAMBLE_BYTES).for_each(|byte| *byte = 0);
-    }
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -134,23 +127,17 @@ mod tests {
         }
     }
 
-    /// A file that is a program or a photograph to one reader and DICOM to another counts as DICOM, whose preamble an
-    /// export zeroes.
+    /// A file that is a program or a photograph to one reader and DICOM to another counts as DICOM.
     #[test]
     fn dicom_is_detected_whatever_its_preamble_holds() {
         for preamble in [b"MZ\x90\0".as_slice(), b"\xff\xd8\xff\xe0", b"\x89PNG\r\n\x1a\n", b"II*\0"] {
-            let mut bytes = dicom(preamble);
+            let bytes = dicom(preamble);
             assert_eq!(ContentType::sniff(&bytes), Some(ContentType::Dicom));
             assert!(has_dicom_preamble(&bytes));
-            zero_dicom_preamble(&mut bytes);
-            assert_eq!(bytes, dicom(b""));
-            assert!(!has_dicom_preamble(&bytes));
         }
+        assert!(!has_dicom_preamble(&dicom(b"")));
         let bare = [b"\x08\0\x05\0\0\0\0\0\x08\0\x12\0\0\0\0\0\x08\0\x13\0\0\0\0\0".as_slice(), &[7; 200]].concat();
         assert!(ContentType::sniff(&bare) == Some(ContentType::Dicom) && !has_dicom_preamble(&bare));
-        let mut jpeg = b"\xff\xd8\xff\xe1rest".to_vec();
-        zero_dicom_preamble(&mut jpeg);
-        assert_eq!(jpeg, b"\xff\xd8\xff\xe1rest");
     }
 
     #[test]

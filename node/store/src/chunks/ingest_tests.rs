@@ -146,7 +146,7 @@ fn dicom_preamble_is_stored_and_the_digest_without_it_is_reported() {
         let (chunks, whole) = split_into_chunks(dicom, &image, &[333_333]).unwrap();
         assert!(chunks.concat() == image, "bytes are kept exactly");
         let mut exported = image.clone();
-        super::super::content_type::zero_dicom_preamble(&mut exported);
+        exported[..128].fill(0);
         let digest: [u8; 32] = Sha256::digest(&exported).into();
         assert!(exported != image && whole.export_sha256 == Some(digest));
 

@@ -196,7 +196,7 @@ impl DataKey {
 /// The frame is [`OVERHEAD_BYTES`] longer than the plaintext, which is padded first if the kind asks for it.
 /// The caller limits the size of the plaintext.
 pub fn seal(key: &DataKey, context: &FrameContext<'_>, plaintext: &[u8], uniq: &[u8; 32]) -> Vec<u8> {
-    let padded_bytes = if context.kind.is_padded() { padded_bytes(plaintext.len()) } else { plaintext.len() };
+    let padded_bytes = frame_bytes(context.kind, plaintext.len()) - OVERHEAD_BYTES;
     let mut frame = Vec::with_capacity(padded_bytes + OVERHEAD_BYTES);
     frame.extend_from_slice(&MAGIC);
     frame.push(ALGORITHM);

@@ -133,23 +133,6 @@ impl Keyring {
         Ok(())
     }
 
-    /// Installs a wrapped epoch key from the replicated state, even without the root key. The key is unwrapped on first use. New
-    /// data keys are wrapped under the highest epoch. The state's number of epochs limits how many keys are held.
-    pub fn install_epoch_key(&self, epoch: u32, frame: Sealed) {
-        let mut hierarchy = self.hierarchy.write();
-        if hierarchy.epoch_frames.get(&epoch) != Some(&frame) {
-            hierarchy.epochs.remove(&epoch);
-            hierarchy.epoch_frames.insert(epoch, frame);
-        }
-    }
-
-    /// Installs the cluster's wrapped search key and tag key from the replicated state, even without the root key.
-    pub fn install_cluster_keys(&self, search: WrappedKey, tag: WrappedKey) {
-        let mut hierarchy = self.hierarchy.write();
-        hierarchy.cluster_keys = BTreeMap::from([(KeyOwner::Search, search), (KeyOwner::ContentTag, tag)]);
-        hierarchy.macs.clear();
-    }
-
     /// Exports the root key, for two uses only. A joining unit gets it once, over its own TLS channel, after its token,
     /// certificate and committed membership were checked. The sandbox of a drill gets it through a pipe.
     pub fn export_root_key(&self) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
@@ -198,16 +181,6 @@ impl Keyring {
         let key = Arc::new(self.derive_newest_version(stored)?);
         self.cache_shard(wrapped.key_id).write().insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
         Ok((key, wrapped))
-    }
-
-    /// Generates the next epoch's key, wrapped by the root key, for the replicated state. The caller passes it to
-    /// [`Self::install_epoch_key`] once it is committed.
-    pub fn generate_epoch_key(&self) -> Result<(u32, Sealed), KeyError> {
-        let hierarchy = self.hierarchy.read();
-        let root = hierarchy.root()?;
-        let number = hierarchy.epoch_frames.last_key_value().map_or(FIRST_EPOCH, |(n, _)| n.saturating_add(1));
-        let key = EpochKey::generate(number, &*self.entropy);
-        Ok((number, root.wrap_epoch_key(self.cluster, &key, &*self.entropy)))
     }
 
     /// Calls [`seal()`] with a `uniq` from this keyring's own source.

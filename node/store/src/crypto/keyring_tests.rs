@@ -14,9 +14,21 @@ fn patient(byte: u8) -> KeyOwner {
 
 fn keyring(new: &NewClusterKeys, recent_keys_max: usize) -> Keyring {
     let keyring = Keyring::with_cache_size(CLUSTER, Arc::new(SystemEntropy), recent_keys_max);
-    keyring.install_epoch_key(FIRST_EPOCH, new.epoch_key.clone());
-    keyring.install_cluster_keys(new.search_key.clone(), new.tag_key.clone());
+    let keys = [(KeyOwner::Search, new.search_key.clone()), (KeyOwner::ContentTag, new.tag_key.clone())];
+    keyring.install_current_epoch(FIRST_EPOCH, new.epoch_key.clone(), keys.into());
     keyring
+}
+
+/// Gives `node` the root key `next`, and returns the wrapped keys of the second epoch.
+fn prepare_second_epoch(node: &Keyring, next: &RootKey) -> (Sealed, BTreeMap<KeyOwner, WrappedKey>) {
+    node.add_root_key(copy_root_key(next));
+    let switch = node.prepare_root_switch(next.id()).unwrap();
+    let keys = BTreeMap::from([
+        (KeyOwner::FormerEpoch, switch.former_epoch),
+        (KeyOwner::Generation(2), switch.generation),
+        (KeyOwner::Archive(1), switch.archive),
+    ]);
+    (switch.epoch_key, keys)
 }
 
 fn copy_root_key(root: &RootKey) -> RootKey {
@@ -38,7 +50,6 @@ fn no_key_is_available_until_the_root_key_is_installed() {
     assert_eq!(node.search_token(SearchTerm::Cpf, "12345678909"), Err(KeyError::Sealed));
     assert_eq!(node.derive_patient_id("12345678909"), Err(KeyError::Sealed));
     assert_eq!(node.export_root_key().err(), Some(KeyError::Sealed));
-    assert_eq!(node.generate_epoch_key().err(), Some(KeyError::Sealed));
 
     node.unseal(RootKey::from_bytes(&unit.export_root_key().unwrap())).unwrap();
     assert!(!node.is_sealed());
@@ -96,9 +107,9 @@ fn keys_of_old_epochs_unwrap_and_new_keys_use_the_newest() {
     let node = keyring(&new, 100);
     node.unseal(copy_root_key(&new.root)).unwrap();
     let (_, old) = node.new_data_key(patient(1)).unwrap();
-    let (number, frame) = node.generate_epoch_key().unwrap();
-    assert_eq!(number, FIRST_EPOCH + 1);
-    node.install_epoch_key(number, frame.clone());
+    let (number, next) = (FIRST_EPOCH + 1, RootKey::generate(&SystemEntropy));
+    let (frame, keys) = prepare_second_epoch(&node, &next);
+    node.install_current_epoch(number, frame.clone(), keys.clone());
     let (_, young) = node.new_data_key(patient(2)).unwrap();
     assert_eq!((old.epoch, young.epoch), (FIRST_EPOCH, number));
 
@@ -106,7 +117,9 @@ fn keys_of_old_epochs_unwrap_and_new_keys_use_the_newest() {
     late.unseal(copy_root_key(&new.root)).unwrap();
     assert!(late.data_key(patient(1), &old).is_ok());
     assert_eq!(late.data_key(patient(2), &young).err(), Some(KeyError::UnknownEpoch(number)));
-    late.install_epoch_key(number, frame);
+    late.add_root_key(next);
+    late.install_current_epoch(number, frame, keys);
+    assert!(late.data_key(patient(1), &old).is_ok());
     assert!(late.data_key(patient(2), &young).is_ok());
 }
 
@@ -174,10 +187,10 @@ fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
                 }
             });
         }
+        let (frame, keys) = prepare_second_epoch(&node, &RootKey::generate(&SystemEntropy));
         for _ in 0..10 {
-            let (number, frame) = node.generate_epoch_key().unwrap();
-            node.install_epoch_key(number, frame);
-            assert!(node.new_data_key(patient(2)).unwrap().1.epoch >= number);
+            node.install_current_epoch(2, frame.clone(), keys.clone());
+            assert_eq!(node.new_data_key(patient(2)).unwrap().1.epoch, 2);
         }
     });
 }
@@ -199,14 +212,8 @@ fn keys_from_before_a_rotation_decrypt_only_old_content() {
     let (key, wrapped) = unit.new_data_key(owner).unwrap();
     let before = unit.encrypt(&key, &context, b"before");
 
-    unit.add_root_key(copy_root_key(&next));
-    let switch = unit.prepare_root_switch(next.id()).unwrap();
-    let mut keys = BTreeMap::from([
-        (KeyOwner::FormerEpoch, switch.former_epoch),
-        (KeyOwner::Generation(2), switch.generation),
-        (KeyOwner::Archive(1), switch.archive),
-    ]);
-    unit.install_current_epoch(2, switch.epoch_key.clone(), keys.clone());
+    let (frame, mut keys) = prepare_second_epoch(&unit, &next);
+    unit.install_current_epoch(2, frame.clone(), keys.clone());
     let after = unit.encrypt(&unit.data_key(owner, &wrapped).unwrap(), &context, b"after");
     let rewrapped = unit.rewrap_data_key(owner, &wrapped).unwrap();
 
@@ -215,7 +222,7 @@ fn keys_from_before_a_rotation_decrypt_only_old_content() {
     assert!(matches!(thief.decrypt(&stolen, &context, &after), Err(DecryptError::KeyMismatch { version: 2, .. })));
 
     keys.remove(&KeyOwner::FormerEpoch);
-    absent.install_current_epoch(2, switch.epoch_key, keys);
+    absent.install_current_epoch(2, frame, keys);
     assert!(absent.is_sealed());
     absent.add_root_key(next);
     assert!(!absent.can_unwrap(owner, &wrapped), "a leftover of the former epoch is useless with the new keys");

@@ -69,25 +69,24 @@ fn the_recovery_key_and_replicated_bytes_suffice_to_read_a_record() {
         kind: FrameKind::Record,
         schema: 1,
     };
-    let (recovery_key, recovery_slot, epoch_key, search_key, tag_key, wrapped, frame, tag) = {
+    let (recovery_key, recovery_slot, epoch_key, keys, wrapped, frame, tag) = {
         let phrase = RecoveryKey::generate(ENTROPY);
         let NewClusterKeys { root, epoch_key, search_key, tag_key } = NewClusterKeys::generate(CLUSTER, ENTROPY);
         let cost = PassphraseCost::cheap_for_tests();
         let slot = KeySlot::wrap_for_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap().encode();
         let unit = Keyring::without_root_key(CLUSTER, Arc::new(SystemEntropy));
-        unit.install_epoch_key(FIRST_EPOCH, epoch_key.clone());
-        unit.install_cluster_keys(search_key.clone(), tag_key.clone());
+        let keys = [(KeyOwner::Search, search_key), (KeyOwner::ContentTag, tag_key)];
+        unit.install_current_epoch(FIRST_EPOCH, epoch_key.clone(), keys.clone().into());
         unit.unseal(root).unwrap();
         let (key, wrapped) = unit.new_data_key(patient(1)).unwrap();
         let frame = unit.encrypt(&key, &context, b"the sender's bytes");
         let tag = unit.content_tag(b"request").unwrap();
-        (phrase.to_text().to_lowercase(), slot, epoch_key, search_key, tag_key, wrapped, frame, tag)
+        (phrase.to_text().to_lowercase(), slot, epoch_key, keys, wrapped, frame, tag)
     };
     let phrase = RecoveryKey::parse(&recovery_key).unwrap();
     let root = KeySlot::decode(&recovery_slot).unwrap().unwrap_with_recovery_key(CLUSTER, &phrase).unwrap();
     let vault = Keyring::without_root_key(CLUSTER, Arc::new(SystemEntropy));
-    vault.install_epoch_key(FIRST_EPOCH, epoch_key);
-    vault.install_cluster_keys(search_key, tag_key);
+    vault.install_current_epoch(FIRST_EPOCH, epoch_key, keys.into());
     vault.unseal(root).unwrap();
     let key = vault.data_key(patient(1), &wrapped).unwrap();
     assert_eq!(&*vault.decrypt(&key, &context, &frame).unwrap(), b"the sender's bytes");

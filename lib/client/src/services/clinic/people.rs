@@ -151,12 +151,7 @@ impl Cluster {
         self.write_with_response(&header, Call::new(request), split).await.map(|(_, token)| token)
     }
 
-    /// Fetches all pages of one patient's audit trail.
-    pub async fn patient_accesses(&self, request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
-        self.patient_accesses_with_gaps(request).await.map(|(accesses, _)| accesses)
-    }
-
-    /// Like [`Self::patient_accesses`], and also returns the reasons why entries may be missing.
+    /// Fetches all pages of one patient's audit trail, and the reasons why entries may be missing.
     pub async fn patient_accesses_with_gaps(
         &self,
         mut request: v1::ListAccessesRequest,

@@ -13,12 +13,6 @@ const TEST_TIME_MAX: Duration = Duration::from_secs(120);
 const RETIRE_TIME_MAX: Duration = Duration::from_secs(15);
 
 impl Cluster {
-    /// Replaces the settings of e-mail on all nodes.
-    pub fn set_mail(&self, mail: v1::Mail) -> BoxFuture<'_, Result<(), Error>> {
-        let request = v1::SetMailRequest { mail: Some(mail), ..Default::default() };
-        Box::pin(async move { self.change_mail(request).await.map(drop) })
-    }
-
     /// Changes the e-mail settings, except those that `request` marks to keep.
     pub fn change_mail(&self, request: v1::SetMailRequest) -> BoxFuture<'_, Result<v1::SetMailResponse, Error>> {
         typed_response::<v1::SetMailRequest>(self.call_any_admin_node(Call::new(request)))

@@ -75,7 +75,6 @@ pub struct MaintenanceOptions {
 pub struct MaintenanceCounters {
     fetched: AtomicU64,
     fetched_bytes: AtomicU64,
-    receipt_count: AtomicU64,
     sourceless_chunk_count: AtomicU64,
     unlinked_count: AtomicU64,
     bad_at: Mutex<Option<Instant>>,
@@ -85,11 +84,6 @@ impl MaintenanceCounters {
     /// Chunks that were fetched from other nodes, and their bytes.
     pub fn fetch_totals(&self) -> (u64, u64) {
         (self.fetched.load(Ordering::Relaxed), self.fetched_bytes.load(Ordering::Relaxed))
-    }
-
-    /// The number of receipts that repair has issued for parts.
-    pub fn receipt_count(&self) -> u64 {
-        self.receipt_count.load(Ordering::Relaxed)
     }
 
     /// The number of missing chunks that no node could supply at the last attempt.

@@ -506,9 +506,7 @@ impl RepairTask {
                 // The receipts were for a former directory or epoch. A later listing finds the parts and verifies them again.
                 info!(%rejection, receipts = receipts.len(), "receipts of repaired parts do not count");
             }
-            Ok(_) => {
-                self.maintenance.counters.receipt_count.fetch_add(receipts.len() as u64, Ordering::Relaxed);
-            }
+            Ok(_) => {}
             Err(error) => {
                 if !error.is_transient() {
                     warn!(%error, "receipts of repaired parts do not reach the log");

@@ -37,9 +37,8 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
 
 use super::convert::{self, LocalIdentity};
-use super::handle::{ApplyTimeout, Consensus};
+use super::handle::Consensus;
 use super::read_index::{ReadIndexBatcher, ReadIndexError};
-use super::state_machine::AppliedProgress;
 use super::types::{ApplyResponse, ProposeError};
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_base::entropy::{SharedEntropy, random};
@@ -71,17 +70,6 @@ pub enum ForwardError {
     /// The envelope may have been proposed. Retry with the same request id, and never assume that it had no effect.
     #[error("it is not known whether the proposal takes effect")]
     Unknown,
-}
-
-/// Why this node cannot serve a linearizable read now. A read changes nothing, so a retry is safe.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum LinearizeError {
-    /// No leader confirmed an index.
-    #[error("the leader did not confirm the read")]
-    NoIndex(#[source] ReadIndexError),
-    /// This node is too far behind.
-    #[error("this node has not caught up in time")]
-    Behind(#[source] ApplyTimeout),
 }
 
 /// Routes this node's requests, and those that other nodes send through it, to the leader. Cheap to clone.
@@ -299,16 +287,6 @@ impl Forwarder {
                 }
             }
         })
-    }
-
-    /// Waits until a read of this node's rows is linearizable, and returns the applied index and cluster time at that point.
-    ///
-    /// # Errors
-    /// See [`LinearizeError`].
-    pub async fn wait_until_linearizable(&self, deadline: Instant) -> Result<AppliedProgress, LinearizeError> {
-        let index = self.read_index(deadline).await.map_err(LinearizeError::NoIndex)?;
-        let progress = self.router.peer_client.consensus.wait_until_applied(index, deadline).await;
-        progress.map_err(LinearizeError::Behind)
     }
 
     /// Sleeps with exponential backoff, or returns `false` if the pause would reach the deadline. Half of each pause is random,

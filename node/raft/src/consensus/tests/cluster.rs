@@ -165,7 +165,10 @@ impl TestCluster {
             schema: TEST_SCHEMA,
         };
         let store = open_state::open(&options, &snapshots).unwrap().store;
-        let channels = PeerChannels::new(site.tls.client()).with_pinned_addresses(site.routes.clone());
+        let channels = PeerChannels::new(site.tls.client());
+        for (peer, address) in &site.routes {
+            channels.set_node_address(*peer, address);
+        }
         let (clocks, pace) = (clocks::PeerClocks::new(clock.clone()), ReplicationPacer::default());
         let rollback_detector = RollbackDetector::disabled(local_identity(node), wal.clone());
         let consensus = Consensus::start(ConsensusParts {
@@ -267,7 +270,8 @@ impl TestCluster {
     /// Whether a linearizable read on node `at` finds `number`.
     pub(super) async fn finds_number(&self, at: u64, number: u32) -> bool {
         let node = &self.nodes[&at];
-        node.forwarder.wait_until_linearizable(deadline()).await.unwrap();
+        let index = node.forwarder.read_index(deadline()).await.unwrap();
+        node.consensus.wait_until_applied(index, deadline()).await.unwrap();
         node.store.get(&number_key(number)).unwrap().is_some()
     }
 

@@ -177,7 +177,8 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
     clock.set(SystemClock.now().millis());
 
     // While two roots are trusted, the file must hold the lists of both.
-    pki.ca.rotate_root(SystemTime::now()).unwrap();
+    pki.ca.add_root(SystemTime::now()).unwrap();
+    pki.ca.activate_pending_root().unwrap();
     fs::write(&paths.roots, pki.ca.roots_pem()).unwrap();
     let both = pki.revocation_lists();
     reloader.reload().unwrap();

@@ -85,7 +85,6 @@ fn images_and_documents_appear_only_in_their_own_lists() {
     let (view, order) = (&world.rows, Order::Ascending);
     let lists = [
         (rows::images_of_patient(view, patient(1), None, order, None, 9), 1),
-        (rows::images_of_unit(view, unit(1), None, order, None, 9), 1),
         (rows::documents_of_patient(view, patient(1), order, None, 9), 2),
         (rows::documents_of_unit(view, unit(1), order, None, 9), 3),
     ];

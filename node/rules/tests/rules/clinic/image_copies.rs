@@ -8,7 +8,7 @@ use plantao_node_rules::clinic::images::{
     AbandonUpload, ChunkEntry, ChunkHolders, ChunkWithTombstoneEpoch, CopyCounts, DropPart, ExpireIntents, FinishGc,
     PutTombstones, RePlace, Receipt, gc_epoch, may_unlink_chunk,
 };
-use plantao_node_rules::rows::{ChunkTotals, ExpectedChunks, PartId, PartRow, StoreRow, UploadRow, UploadState};
+use plantao_node_rules::rows::{ChunkTotals, PartId, PartRow, PlacedChunks, StoreRow, UploadRow, UploadState};
 use plantao_node_rules::{rows, *};
 use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
@@ -272,10 +272,11 @@ fn check_counters(view: &MemView) {
         assert_eq!(listed.len() as u64, expected.parts);
         let has = listed.iter().filter(|(_, row)| row.received == Some(store.incarnation)).count() as u64;
         assert_eq!(has, received.parts);
-        let mut scan = ExpectedChunks::of_node(node);
+        let mut scan = PlacedChunks::all();
         let mut scanned = Vec::new();
         while let Some(page) = scan.next_page(view, 3).unwrap() {
-            scanned.extend(page);
+            let held = page.iter().filter(|chunk| chunk.nodes.contains(&node));
+            scanned.extend(held.map(|chunk| (chunk.id, chunk.stored_bytes)));
         }
         assert_eq!(scanned, chunks.into_iter().collect::<Vec<_>>());
     }

@@ -177,7 +177,7 @@ fn image_status_follows_its_least_copied_part() {
     assert_eq!((copies.copies, copies.sites, copies.off_site), (2, 2, true));
     assert_eq!(copies.nodes.into_iter().collect::<Vec<_>>(), [NodeId(1), NodeId(3)]);
     assert_eq!(rows::parts(&world.rows, upload(1), Some(0), 9).unwrap().len(), 1);
-    // List the chunks that node 2 should hold, whole and by partitions, in pages of any size.
+    // List the chunks that node 2 should hold, by partitions, in pages of any size.
     let all = |mut scan: ExpectedChunks, rows_max| {
         let mut found = Vec::new();
         while let Some(page) = scan.next_page(&world.rows, rows_max).unwrap() {
@@ -185,11 +185,12 @@ fn image_status_follows_its_least_copied_part() {
         }
         found
     };
-    let whole = all(ExpectedChunks::of_node(NodeId(2)), 100);
-    assert_eq!(whole, (0..=512).map(|n| (entry(n).chunk, entry(n).stored_bytes)).collect::<Vec<_>>());
-    let by_partition: Vec<_> = (0..=255).flat_map(|n| all(ExpectedChunks::of_partition(NodeId(2), n), 7)).collect();
-    assert_eq!(by_partition, whole);
-    assert!(all(ExpectedChunks::of_node(NodeId(4)), 100).is_empty());
+    let of_node = |node, rows_max| {
+        Vec::from_iter((0..=255).flat_map(|n| all(ExpectedChunks::of_partition(NodeId(node), n), rows_max)))
+    };
+    assert_eq!(of_node(2, 100), (0..=512).map(|n| (entry(n).chunk, entry(n).stored_bytes)).collect::<Vec<_>>());
+    assert_eq!(of_node(2, 7), of_node(2, 100));
+    assert!(of_node(4, 100).is_empty());
 }
 
 /// Two images of one patient share a chunk and are placed differently. The scan names the chunk once, for both placements,
@@ -252,7 +253,7 @@ fn abandoned_upload_ends_when_its_lease_expires() {
     let view = &world.rows;
     assert_eq!(rows::upload(view, upload(1)).unwrap().unwrap().state, UploadState::Closed);
     assert_eq!(rows::upload(view, upload(2)).unwrap(), None, "nothing hung on it");
-    assert_eq!(rows::open_uploads(view, 9).unwrap()[0].0, upload(3));
+    assert_eq!(rows::expired_uploads(view, ClusterTime::MAX, 9).unwrap()[0].0, upload(3));
     assert_eq!(rows::closed_uploads(view, 9).unwrap()[0].0, upload(1));
     assert_eq!(rows::image_counters(view).unwrap().open_uploads, 1);
     // The image's id is free for another try.
@@ -377,7 +378,7 @@ fn expected_copies_follow_a_change_of_placement() {
 }
 
 #[test]
-fn images_are_listed_by_patient_and_by_unit() {
+fn images_are_listed_by_patient() {
     let mut world = image_world();
     for n in [3, 1, 2] {
         upload_image(&mut world, n, 1, &[1, 2]);
@@ -394,9 +395,6 @@ fn images_are_listed_by_patient_and_by_unit() {
     assert_eq!(ids(of_patient(Order::Descending, after, 2)), [image(1)]);
     let within = rows::images_of_patient(view, patient(1), Some(hours(2, 3)), Order::Ascending, None, 9).unwrap();
     assert_eq!(ids(within), [image(2)]);
-    let newest = rows::images_of_unit(view, unit(1), None, Order::Descending, None, 9).unwrap();
-    assert_eq!(ids(newest), [image(4), image(2), image(1), image(3)]);
-    assert!(rows::images_of_unit(view, unit(2), None, Order::Ascending, None, 9).unwrap().is_empty());
     assert_eq!(ids(rows::images(view, Some(image(2)), 9).unwrap()), [image(3), image(4)]);
     assert_eq!(rows::parts_of_chunk(view, chunk(1), None, 9).unwrap()[0].0, FIRST);
 }

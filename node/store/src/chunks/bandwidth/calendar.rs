@@ -137,16 +137,6 @@ impl BandwidthCalendar {
         self.windows.iter().find(|window| window.contains(minute_of_day)).map_or(self.default_cap, |window| window.cap)
     }
 
-    /// Returns the time until the next window starts or ends, at most a day.
-    pub fn time_until_next_change(&self, minute_of_day: DayMinute) -> Duration {
-        let bounds = self.windows.iter().flat_map(|window| [window.start, window.end]);
-        let minutes = bounds.map(|bound| match (bound.0 + DAY_MINUTES - minute_of_day.0) % DAY_MINUTES {
-            0 => DAY_MINUTES,
-            minutes => minutes,
-        });
-        Duration::from_secs(u64::from(minutes.min().unwrap_or(DAY_MINUTES)) * 60)
-    }
-
     /// Estimates how long a transfer of `bytes` takes if it starts at `at` on a link of `link_bytes_per_second`. Returns `None`
     /// if the transfer never ends or takes more than ten years.
     pub fn estimate_transfer_time(&self, at: DayMinute, bytes: u64, link_bytes_per_second: u64) -> Option<Duration> {

@@ -21,10 +21,6 @@ fn a_calendar_for_a_slow_link_is_parsed() {
     ] {
         assert_eq!(calendar.cap(time), cap, "{time}");
     }
-    assert_eq!(calendar.time_until_next_change(minute_at(6, 30)), Duration::from_secs(30 * 60));
-    assert_eq!(calendar.time_until_next_change(minute_at(7, 0)), Duration::from_secs(13 * 3600));
-    assert_eq!(calendar.time_until_next_change(minute_at(23, 0)), Duration::from_secs(8 * 3600));
-    assert_eq!(BandwidthCalendar::UNLIMITED.time_until_next_change(minute_at(0, 0)), Duration::from_secs(86_400));
     assert_eq!(MBIT.bytes_per_second(), Some(125_000));
 
     let night = BandwidthCalendar::parse("22:00-06:00 none,06:00-22:00 500 kbit/s").unwrap();

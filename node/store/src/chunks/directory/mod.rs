@@ -16,7 +16,9 @@ pub(super) mod syscalls;
 
 use super::directory::group_sync::{GroupSync, SyncFailure};
 use super::directory::index::{ChunkIndex, ChunkTotals, StoredChunk, UnixSeconds};
-use super::directory::layout::{DirectoryLayout, DirectoryScanReport, PreparedDirectory};
+#[cfg(test)]
+use super::directory::layout::DirectoryScanReport;
+use super::directory::layout::{DirectoryLayout, PreparedDirectory};
 use super::directory::syscalls::{ChunkSyscalls, FileObserver, PageCacheUse, ReadFailure, is_disk_full};
 use super::error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
 use super::set_digest::{PARTITIONS, partition_of};
@@ -142,6 +144,7 @@ pub struct ChunkDirectory {
     clock: SharedClock,
     entropy: SharedEntropy,
     opened_at: Instant,
+    #[cfg(test)]
     open_findings: DirectoryScanReport,
     /// A put holds this lock shared, so that its receipt names the incarnation in which the chunk was written.
     instance: RwLock<DirectoryIncarnationState>,
@@ -188,6 +191,7 @@ impl ChunkDirectory {
             clock,
             entropy,
             opened_at: Instant::now(),
+            #[cfg(test)]
             open_findings: findings,
             instance: RwLock::new(DirectoryIncarnationState::new(incarnation, lock)),
             stripes: (0..STRIPES).map(|_| Mutex::default()).collect(),
@@ -201,7 +205,8 @@ impl ChunkDirectory {
     }
 
     /// Returns the findings of the scan that opened the directory.
-    pub fn open_findings(&self) -> DirectoryScanReport {
+    #[cfg(test)]
+    pub(crate) fn open_findings(&self) -> DirectoryScanReport {
         self.open_findings
     }
 

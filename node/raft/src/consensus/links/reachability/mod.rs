@@ -151,11 +151,6 @@ impl Reachability {
         Self { node, ..Self::default() }
     }
 
-    /// Records whether `peer` responded to a direct call from this node.
-    pub fn record_direct_call(&self, peer: u64, reachable: bool, now: Instant) {
-        self.record_route(peer, reachable.then_some(RouteKind::Direct), now);
-    }
-
     /// Records the route over which `peer` responded to this node, or `None` if the call failed.
     pub(crate) fn record_route(&self, peer: u64, route: Option<RouteKind>, now: Instant) {
         let mut reports = self.reports.locked();
@@ -286,11 +281,6 @@ impl Reachability {
                 reports.insert(node, report);
             }
         }
-    }
-
-    /// Returns this node's own report and all unexpired reports of other nodes.
-    pub fn all_reports(&self, now: Instant) -> Vec<LinkReport> {
-        Self::to_link_reports(self.fresh_reports(now), now)
     }
 
     /// Returns the reports for the next Hello to `peer`. Sending all of them each time would make a voter's traffic quadratic in

@@ -7,6 +7,17 @@ const UNREACHED: bool = false;
 
 const VOTERS: [u64; 3] = [1, 2, 3];
 
+impl Reachability {
+    fn record_direct_call(&self, peer: u64, reachable: bool, now: Instant) {
+        self.record_route(peer, reachable.then_some(RouteKind::Direct), now);
+    }
+
+    /// Returns this node's own report and all unexpired reports of other nodes.
+    fn all_reports(&self, now: Instant) -> Vec<LinkReport> {
+        Self::to_link_reports(self.fresh_reports(now), now)
+    }
+}
+
 /// Returns an instant far enough ahead that tests can subtract durations from it.
 fn start() -> Instant {
     Instant::now() + Duration::from_secs(3600)

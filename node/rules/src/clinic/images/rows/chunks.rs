@@ -234,11 +234,6 @@ pub struct ExpectedChunks {
 }
 
 impl ExpectedChunks {
-    /// Scans all of the node's chunks.
-    pub fn of_node(node: NodeId) -> Self {
-        Self { node, placed: PlacedChunks::all() }
-    }
-
     /// Scans the node's chunks whose id begins with this byte.
     pub fn of_partition(node: NodeId, first_byte: u8) -> Self {
         Self { node, placed: PlacedChunks::of_partition(first_byte) }

@@ -302,11 +302,6 @@ pub fn uploads(view: &dyn View, after: Option<UploadId>, limit: usize) -> PageRe
     KeyRange::of_kind(prefix::UPLOAD).after_id(after).entries(view, limit)
 }
 
-/// Open uploads by the end of their leases, the earliest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn open_uploads(view: &dyn View, limit: usize) -> PageResult<UploadId, UploadRow> {
-    KeyRange::of_kind(prefix::UPLOAD_LEASE).indexed_rows(view, Order::Ascending, limit, upload)
-}
-
 /// Lists open uploads whose lease has expired at `at`, earliest expiry first, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn expired_uploads(view: &dyn View, at: ClusterTime, limit: usize) -> PageResult<UploadId, UploadRow> {
     let next = ClusterTime::saturating_from_millis(at.millis().saturating_add(1));
@@ -366,18 +361,6 @@ pub fn images_of_patient(
     limit: usize,
 ) -> ViewResult<Vec<(ImageId, ImageRow)>> {
     images_by_time(view, |at, id| image_by_patient_key(patient, at, id), taken, order, after, limit)
-}
-
-/// Like `images_of_patient`, but lists a unit's images by the time they were committed.
-pub fn images_of_unit(
-    view: &dyn View,
-    unit: UnitId,
-    committed: Option<Interval>,
-    order: Order,
-    after: Option<ImageCursor>,
-    limit: usize,
-) -> ViewResult<Vec<(ImageId, ImageRow)>> {
-    images_by_time(view, |at, id| image_by_unit_key(unit, at, id), committed, order, after, limit)
 }
 
 /// Documents of a patient by their date, withdrawn ones too, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
