@@ -19,10 +19,11 @@ use rustls::ClientConfig;
 use rustls::client::Resumption;
 use rustls::pki_types::ServerName;
 use rustls::sign::SingleCertAndKey;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
+use tokio::sync::watch;
 use tokio::time::{timeout, timeout_at};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -34,7 +35,7 @@ const HANDSHAKE_ROUND_TRIPS: u32 = 3;
 /// The credentials of this program, shared by all its channels and replaced while they are in use.
 #[derive(Clone)]
 pub struct ClientTls {
-    current: Arc<RwLock<CurrentCredentials>>,
+    current: Arc<watch::Sender<CurrentCredentials>>,
     revocations: Revocations,
     versions: TlsVersions,
     network: Network,
@@ -56,7 +57,7 @@ impl ClientTls {
     /// Starts with `credentials`, at generation 0.
     pub fn new(credentials: Arc<Credentials>, versions: TlsVersions) -> Self {
         Self {
-            current: Arc::new(RwLock::new(CurrentCredentials { credentials, generation: 0 })),
+            current: Arc::new(watch::Sender::new(CurrentCredentials { credentials, generation: 0 })),
             revocations: Revocations::default(),
             versions,
             network: Network::System,
@@ -89,19 +90,27 @@ impl ClientTls {
 
     /// The credentials that the next connection will use.
     pub fn credentials(&self) -> Arc<Credentials> {
-        Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner).credentials)
+        Arc::clone(&self.current.borrow().credentials)
     }
 
     /// Returns how often the credentials were replaced. A channel from an earlier generation may still use old credentials.
     pub fn generation(&self) -> u64 {
-        self.current.read().unwrap_or_else(PoisonError::into_inner).generation
+        self.current.borrow().generation
+    }
+
+    /// Waits until the credentials of `generation` have been replaced. Cancel safe.
+    pub async fn wait_until_replaced(&self, generation: u64) {
+        let mut changes = self.current.subscribe();
+        // The sender lives as long as `self`.
+        let _ = changes.wait_for(|current| current.generation != generation).await;
     }
 
     /// Connections made from now on use `credentials`; open ones stay.
     pub fn replace(&self, credentials: Arc<Credentials>) {
-        let mut current = self.current.write().unwrap_or_else(PoisonError::into_inner);
-        current.credentials = credentials;
-        current.generation += 1;
+        self.current.send_modify(|current| {
+            current.credentials = credentials;
+            current.generation += 1;
+        });
     }
 
     /// Whether the computer at `address` refuses connections, because no process listens there. Silence, other errors and an

@@ -23,6 +23,7 @@ use std::time::{Duration, Instant, SystemTime};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
@@ -518,10 +519,35 @@ async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
     }
 }
 
+/// Answers the tunnel requests in `calls`, and keeps the control connections that `map` names.
+fn serve_tunnels(
+    tls: &TlsReloader,
+    map: TunnelMap,
+    calls: mpsc::Receiver<TunnelConnection>,
+    tasks: &mut JoinSet<()>,
+) -> Tunnels {
+    let tunnels = Tunnels::new(tls.client(), 0);
+    tunnels.set_tunnel_map(map);
+    let (peer, streams) = ConnectionSender::new();
+    let targets = TunnelTargets { public: None, admin: None, peer, web_app: None };
+    let layer = PlaneLayer::new(Plane::Peer, tls.server(), Arc::new(SystemClock));
+    let serving = Box::pin(tunnels.clone().serve(calls, layer, targets));
+    tasks.spawn(async move {
+        serving.await;
+        drop(streams);
+    });
+    tunnels
+}
+
+async fn next_tunnel_connection(arrivals: &mut mpsc::Receiver<TunnelConnection>) -> TunnelConnection {
+    tokio::time::timeout(DEADLINE, arrivals.recv()).await.expect("the node connects within the deadline").unwrap()
+}
+
 #[tokio::test]
-async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_it() {
+async fn renewed_certificate_is_reloaded_automatically_and_channels_and_control_connections_present_it() {
     let pki = TestPki::new();
-    let served = serve(pki.reloader("node/2").server(), Plane::Peer).await;
+    let relay_tls = pki.reloader("node/2");
+    let served = serve(relay_tls.server(), Plane::Peer).await;
     let paths = pki.issue("node/1");
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
     let mut status = reloader.status();
@@ -539,6 +565,25 @@ async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_
     let (asked, idle) = (kept(Lane::Heartbeat), kept(Lane::Forward));
     assert!(asked.ptr_eq(&kept(Lane::Heartbeat)) && !asked.ptr_eq(&idle));
 
+    // Node 1 keeps a control connection to node 2. The test passes on each tunnel connection, and holds one callback back.
+    let mut acceptor = Acceptor::bind(options(Plane::Peer), relay_tls.server()).await.unwrap();
+    let members = [(1, String::new()), (2, acceptor.local_addr().to_string())];
+    let map = TunnelMap { members: members.into(), ..TunnelMap::default() };
+    let mut arrivals = acceptor.tunnel_connections();
+    let _incoming = acceptor.incoming();
+    let (to_relay, relay_calls) = mpsc::channel(4);
+    let (_to_node, node_calls) = mpsc::channel(1);
+    let relay = serve_tunnels(&relay_tls, map.clone(), relay_calls, &mut task);
+    serve_tunnels(&reloader, TunnelMap { control_targets: [2].into(), ..map }, node_calls, &mut task);
+    to_relay.send(next_tunnel_connection(&mut arrivals).await).await.unwrap();
+    let end = Instant::now() + DEADLINE;
+    while relay.control_connected_nodes().is_empty() {
+        assert!(Instant::now() < end, "no control connection within the deadline");
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    let opening = tokio::spawn(async move { relay.open_stream_without_relay(1, TunnelPort::Peer).await.map(drop) });
+    let callback = next_tunnel_connection(&mut arrivals).await;
+
     let directory = paths.certificate.parent().unwrap();
     pki.ca.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
     let swapped = status.wait_for(|status| status.generation == 1);
@@ -548,6 +593,12 @@ async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_
     assert_ne!(before, after);
     assert!(asked.upgrade().is_none() && idle.upgrade().is_none(), "an open call would hold the old connection");
     assert_eq!(after, reloader.client().credentials().leaf().fingerprint);
+
+    let control = next_tunnel_connection(&mut arrivals).await;
+    assert_eq!(control.caller.fingerprint, after);
+    to_relay.send(control).await.unwrap();
+    to_relay.send(callback).await.unwrap();
+    opening.await.unwrap().expect("the old control connection stays open for its callbacks");
 }
 
 #[tokio::test]

@@ -26,7 +26,7 @@ pub(super) struct CallbackRegistry {
 
 #[derive(Default)]
 struct CallbackState {
-    /// The control connections of each node, oldest first.
+    /// The control connections of each node, grouped by process. The oldest process and its oldest connection come first.
     listeners: BTreeMap<u64, Vec<ControlConnection>>,
     pending_callbacks: BTreeMap<u64, (u64, oneshot::Sender<Stream>)>,
     next_ticket: u64,
@@ -58,7 +58,11 @@ impl CallbackRegistry {
         if listeners.len() == CONNECTIONS_PER_NODE_MAX {
             listeners.remove(0);
         }
-        listeners.push(ControlConnection { process_id, is_suspended: Arc::clone(&is_suspended), requests: sender });
+        // A process that renews its connection stays ahead of a clone.
+        let previous = listeners.iter().rposition(|listener| listener.process_id == process_id);
+        let position = previous.map_or(listeners.len(), |previous| previous + 1);
+        let connection = ControlConnection { process_id, is_suspended: Arc::clone(&is_suspended), requests: sender };
+        listeners.insert(position, connection);
         ControlRegistration { is_suspended, requests }
     }
 
@@ -116,7 +120,7 @@ impl CallbackRegistry {
 }
 
 /// Chooses a node's control connection. A clone must not take callbacks from the server that connected first, unless that server
-/// is suspended. A process's newest connection wins, because the process opened it after losing the others.
+/// is suspended. A process's newest connection wins, because the process opened it to replace the others.
 fn choose_control_connection(listeners: &[ControlConnection]) -> Option<&ControlConnection> {
     let first = listeners.iter().min_by_key(|listener| listener.is_suspended.load(Ordering::Relaxed))?;
     listeners.iter().rfind(|listener| listener.process_id == first.process_id)
@@ -143,6 +147,7 @@ mod tests {
         connections.push(callbacks.register_control_connection(2, 7));
         assert_eq!(requested_position(&callbacks, &mut connections), Some(2), "the first machine has connected again");
         connections.remove(0);
+        assert_eq!(requested_position(&callbacks, &mut connections), Some(1), "its former connection has closed");
         connections.swap(0, 1);
         connections[1].is_suspended.store(true, Ordering::Relaxed);
         assert_eq!(requested_position(&callbacks, &mut connections), Some(0), "the clone knows that it is one");

@@ -49,9 +49,13 @@ impl Tunnels {
         }
     }
 
+    /// Connects again when the connection ends, and when the credentials are replaced, as `PeerChannels` does. The other node
+    /// would close a connection with the former certificate when that certificate expires or its root is withdrawn.
     async fn keep_control_connection(self, address: String, targets: TunnelTargets) -> Infallible {
         let mut pause = PAUSE_MIN;
+        let mut draining = JoinSet::new();
         loop {
+            let generation = self.tls.generation();
             let connecting = async {
                 let mut connection = self.connect_to_any_node(&address).await?;
                 let purpose = Purpose::Listen(Listen { process_id: self.process_id });
@@ -60,9 +64,21 @@ impl Tunnels {
             };
             self.tls.network().wait_for_dns(&address).await;
             if let Ok(Ok(connection)) = timeout(self.detour_time_max(), connecting).await {
-                let Err(error) = self.serve_callback_requests(connection, &address, &targets).await;
-                debug!(%error, address, "a control connection ended");
                 pause = PAUSE_MIN;
+                let mut serving =
+                    Box::pin(self.clone().serve_callback_requests(connection, address.clone(), targets.clone()));
+                tokio::select! {
+                    result = &mut serving => {
+                        let Err(error) = result;
+                        debug!(%error, address, "a control connection ended");
+                    }
+                    () = self.tls.wait_until_replaced(generation) => {
+                        while draining.try_join_next().is_some() {}
+                        // The old connection serves while the new one opens, and then until its last callbacks have ended.
+                        draining.spawn(timeout(self.detour_time_max() * 2, serving));
+                        continue;
+                    }
+                }
             }
             sleep(pause).await;
             pause = (pause * 2).min(PAUSE_MAX);
@@ -76,10 +92,10 @@ impl Tunnels {
     }
 
     async fn serve_callback_requests(
-        &self,
+        self,
         connection: ClientConnection,
-        address: &str,
-        targets: &TunnelTargets,
+        address: String,
+        targets: TunnelTargets,
     ) -> io::Result<Infallible> {
         let (mut incoming, mut outgoing) = tokio::io::split(connection);
         let pings = async {
@@ -95,7 +111,7 @@ impl Tunnels {
                 let request = receive_control_message(&mut incoming).await?.call_back;
                 while calls.try_join_next().is_some() {}
                 if let Some(request) = request.filter(|_| calls.len() < CALLS_MAX) {
-                    let call = self.clone().call_back(request, address.to_owned(), targets.clone());
+                    let call = self.clone().call_back(request, address.clone(), targets.clone());
                     calls.spawn(timeout(self.detour_time_max(), call));
                 }
             }
