@@ -1,5 +1,5 @@
 //! Decides whether a CA directory is the cluster's current one, by comparing its roots with a node's. A restore or a change of
-//! the root leaves copies behind that have the right name and the wrong roots. If no node answers, the context's roots stand in.
+//! the root leaves copies behind that have the right name and the wrong roots. If no node answers, the context's roots decide.
 
 use crate::failure::{Failure, Result};
 use crate::session::{Session, context};
