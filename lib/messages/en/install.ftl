@@ -17,6 +17,11 @@ install-is-member = { $name } is a member, as node { $node }, and has caught up.
 install-member-is-silent = { $name } is node { $node } of the cluster, and does not answer
 install-difference = { $flag } is “{ $found }”, but the command asks for “{ $asked }”
 install-certificate-lacks = the node's certificate lacks --host { $host }
+install-restore-difference = the restore ran with { $flag } “{ TIME($found) }”, but the command asks for “{ TIME($asked) }”
+install-restore-input-differs = { $path } has changed since the restore, so this is another backup disk or erasure list
+install-restore-needs-ca = --authority must name the CA drive that the restore made, and that drive must be mounted
+install-not-restored = the node does not come from a restore
+install-other-invitation = the node did not join with this invitation
 install-other-purpose =
     { $is ->
         [unit] the node is a unit, but the command asks for an off-site node

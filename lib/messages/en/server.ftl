@@ -225,7 +225,6 @@ server-invitation-no-port = the invitation has no port
 server-recovery-key-did-not-open = the recovery key did not open the root key: stop the node and run `plantaod unseal`
 server-cluster-cannot-connect-to-server = the cluster cannot connect to this server at { $peer }: correct the address or the firewall, and repeat this command
 server-no-unit-left-to-hand = no unit is left to hand over the root key: add --recovery-file FILE
-server-server-joined = this server has joined as { $name }: repeat the command with that name
 server-server-unfinished-installation-repeat-plantaod-setup = this server has an unfinished installation: repeat `plantaod setup`
 server-service-plantao-unlock-not-running = the service plantao-unlock is not running
 server-nothing-written = nothing was written, because this unit's keys are on its disk, where a thief finds them: join with an invitation from plantao member add, which locks the server; or add --no-lock, and run plantaod lock once the node has started
@@ -233,7 +232,6 @@ server-nothing-installed = nothing was installed, because the lock against theft
 server-off-site-node-never-locked = the off-site node is never locked: it has no root key, and it unlocks the units after a power cut
 server-set-takes-key-value = --set takes KEY=VALUE
 server-another-setup-or-join-running = another setup or join is running on this server: end it first
-server-installation-began-without-lock = this installation began without the lock: finish it without --lock, and then run plantaod lock
 server-configuration-node-country = the configuration has node.country = { $configured }: give --country the same value
 server-cannot-opened = { $address } cannot be opened: choose another --port
 server-locked-server-generates-own-keys = a locked server generates its own keys: remove the slots settings
@@ -254,7 +252,9 @@ server-node-lost-its-data = the node { $name } has lost its data in { $data }, a
 server-node-is-stopped = this server has the node { $name } already, but the node does not run. Unlock the server if it is locked, or run systemctl start plantaod. If the node was removed, rescue any provisional work from it, check with `plantao compliance 321` that no copy is missing, then erase the disk and install the system again
 server-node-differs = this server has a node already, with other values: { $differences }. Nothing has changed: correct the command, or change the node in { $file }
 server-token-differs = { $data } has the node { $name } (node { $node }) already, which has joined with another token or name. Nothing has changed: to join as a new node, stop this one and move that directory aside
-server-restore-differs = nothing was restored: this server has a node already ({ $file }), which does not come from a restore with these flags and this CA drive. Restore on an empty server
+server-restore-differs = nothing was restored: this server has a node already ({ $file }), with other values: { $differences }. Nothing has changed, and that node may be running. To keep it, repeat the command that installed it. To start afresh, switch this server off, and restore on an empty server with an empty CA drive. Erase this server only if nobody has worked on it
+server-unfinished-setup-differs = this server has an unfinished installation, with other values: { $differences }. Nothing has changed, and its node may be running. To finish it, repeat the command that began it. To start afresh, switch this server off, and run setup on an empty server with an empty CA drive. Erase this server only if nobody has worked on it
+server-unfinished-join-differs = this server has an unfinished installation, with other values: { $differences }. Nothing has changed, and its node may be running. To finish it, repeat the command that began it. To start afresh, replace the node with an empty server: plantao member replace { $name } --invite --reason TEXT
 server-holds-keys-of-earlier-installation = { $keys } holds the keys of an earlier installation, so move it away yourself
 server-invitation-for-server-with-port = the invitation is for a server with --port { TIME($first) }: give `plantao member add` and this command the same --port
 server-not-empty-may-hold-patients-data = { $data } is not empty: it may hold patients' data, so move it away yourself

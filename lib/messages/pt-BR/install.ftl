@@ -17,6 +17,11 @@ install-is-member = { $name } faz parte do cluster, como nó { $node }, e está 
 install-member-is-silent = { $name } é o nó { $node } do cluster, e não responde
 install-difference = { $flag } é “{ $found }”, mas o comando pede “{ $asked }”
 install-certificate-lacks = falta --host { $host } no certificado do nó
+install-restore-difference = a restauração usou { $flag } “{ TIME($found) }”, mas o comando pede “{ TIME($asked) }”
+install-restore-input-differs = { $path } mudou desde a restauração, então este é outro disco de backup ou outra lista de eliminações
+install-restore-needs-ca = --authority precisa indicar o pendrive da AC que a restauração criou, e ele precisa estar montado
+install-not-restored = o nó não veio de uma restauração
+install-other-invitation = o nó não entrou com este convite
 install-other-purpose =
     { $is ->
         [unit] o nó é de uma unidade, mas o comando pede um nó externo

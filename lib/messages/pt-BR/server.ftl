@@ -222,7 +222,6 @@ server-invitation-no-port = o convite não tem porta
 server-recovery-key-did-not-open = a chave de recuperação não abriu a chave raiz: pare o nó e execute `plantaod unseal`
 server-cluster-cannot-connect-to-server = o cluster não alcança este servidor em { $peer }: corrija o endereço ou o firewall e repita o comando
 server-no-unit-left-to-hand = não restou unidade para entregar a chave raiz: acrescente --recovery-file ARQUIVO
-server-server-joined = este servidor entrou no cluster como { $name }: repita o comando com esse nome
 server-server-unfinished-installation-repeat-plantaod-setup = este servidor tem uma instalação incompleta: repita `plantaod setup`
 server-service-plantao-unlock-not-running = o serviço plantao-unlock não está rodando
 server-nothing-written = nada foi gravado, porque as chaves desta unidade estão no disco, onde um ladrão as encontra: entre com um convite de plantao member add, que tranca o servidor; ou acrescente --no-lock e execute plantaod lock depois que o nó iniciar
@@ -230,7 +229,6 @@ server-nothing-installed = nada foi instalado, porque falta algo para a tranca c
 server-off-site-node-never-locked = o nó externo nunca é trancado: ele não tem a chave raiz, e é ele que desbloqueia as unidades depois de uma falta de energia
 server-set-takes-key-value = --set recebe CHAVE=VALOR
 server-another-setup-or-join-running = outro setup ou join está em andamento neste servidor: encerre-o antes
-server-installation-began-without-lock = esta instalação começou sem a tranca: conclua-a sem --lock, e depois rode plantaod lock
 server-configuration-node-country = a configuração tem node.country = { $configured }: informe o mesmo valor em --country
 server-cannot-opened = não foi possível abrir { $address }: escolha outra porta com --port
 server-locked-server-generates-own-keys = um servidor trancado gera as próprias chaves: tire as configurações de slots
@@ -251,7 +249,9 @@ server-node-lost-its-data = o nó { $name } perdeu os dados de { $data }, e não
 server-node-is-stopped = este servidor já tem o nó { $name }, mas o nó não está rodando. Desbloqueie o servidor, se estiver trancado, ou execute systemctl start plantaod. Se o nó foi removido, resgate o trabalho provisório dele, confira com `plantao compliance 321` que não falta nenhuma cópia, depois apague o disco e reinstale o sistema
 server-node-differs = este servidor já tem um nó, com outros valores: { $differences }. Nada mudou: corrija o comando, ou altere o nó em { $file }
 server-token-differs = { $data } já tem o nó { $name } (nó { $node }), que entrou com outro token ou outro nome. Nada mudou: para entrar como um nó novo, pare este e tire esse diretório do lugar
-server-restore-differs = nada foi restaurado: este servidor já tem um nó ({ $file }), que não veio de uma restauração com estas opções e este pendrive da AC. Restaure em um servidor vazio
+server-restore-differs = nada foi restaurado: este servidor já tem um nó ({ $file }), com outros valores: { $differences }. Nada mudou, e esse nó pode estar rodando. Para mantê-lo, repita o comando que o instalou. Para recomeçar, desligue este servidor e restaure em um servidor vazio, com um pendrive da AC vazio. Só apague este servidor se ninguém trabalhou nele
+server-unfinished-setup-differs = este servidor tem uma instalação incompleta, com outros valores: { $differences }. Nada mudou, e o nó pode estar rodando. Para concluí-la, repita o comando que a iniciou. Para recomeçar, desligue este servidor e rode o setup em um servidor vazio, com um pendrive da AC vazio. Só apague este servidor se ninguém trabalhou nele
+server-unfinished-join-differs = este servidor tem uma instalação incompleta, com outros valores: { $differences }. Nada mudou, e o nó pode estar rodando. Para concluí-la, repita o comando que a iniciou. Para recomeçar, substitua o nó por um servidor vazio: plantao member replace { $name } --invite --reason TEXTO
 server-holds-keys-of-earlier-installation = { $keys } guarda as chaves de uma instalação anterior; tire-a de lá você mesmo
 server-invitation-for-server-with-port = o convite é para um servidor com --port { TIME($first) }: use o mesmo --port em `plantao member add` e neste comando
 server-not-empty-may-hold-patients-data = { $data } não está vazio e pode ter dados de pacientes: mova-o para outro lugar

@@ -94,7 +94,7 @@ pub(super) fn check_cluster_name(sources: &ArchiveSources, cluster: &str) -> any
     Ok(())
 }
 
-/// Makes the node's directory, and reports what it holds.
+/// Makes the node's directory, reports what it holds, and returns the point at which the replay ended.
 pub(super) fn restore_node(
     config: &Config,
     archive: &ArchiveArguments,
@@ -102,7 +102,7 @@ pub(super) fn restore_node(
     choices: RestoreChoices<'_>,
     output: Output,
     runtime: &Handle,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<ReplayResult> {
     let _owner = ChownOnDrop::for_directory(&DataDir::new(&config.node.data_dir));
     let mut scan = ChunkScan::default();
     let node = RestoredNode::from_archive(config, sources, archive.at, choices, |view| {
@@ -129,7 +129,9 @@ pub(super) fn restore_node(
         people: access::people_with_access(sources, &node.state)?,
         is_mail_held: plantao_node_rules::ops::backup::is_mail_held(&node.state)?,
     };
-    print_report(report, node.finish(runtime)?, sources, archive, choices, output)
+    let replayed = report.replayed;
+    print_report(report, node.finish(runtime)?, sources, archive, choices, output)?;
+    Ok(replayed)
 }
 
 /// The contents and the losses of a restored node.

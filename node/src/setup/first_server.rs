@@ -3,6 +3,7 @@
 use super::installation::{Installation, InstallationArguments, NOT_FINISHED, ServerRole, UnfinishedCommand};
 use super::installed::{self, InstallOutcome, RequestedSettings};
 use super::residence::DataResidence;
+use super::restore_record::{RequestedRestore, RestoreRecord, digest_inputs};
 use super::service::ServiceUser;
 use super::{defaults, service};
 use crate::archive::arguments::{ArchiveArguments, display_time_zone, parse_past_time};
@@ -21,6 +22,7 @@ use plantao_messages::{Lang, say};
 use plantao_net::config::{ContextsFile, NodePorts};
 use plantao_net::identity::{Identity, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec, Passphrase};
+use plantao_net::time::format_rfc3339;
 use plantao_net::transport::unix_seconds;
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
@@ -82,7 +84,9 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     match installation.unfinished.clone() {
         Some(UnfinishedCommand::Setup { ca }) => return resume_setup(installation, arguments, ca, &contexts, runtime),
         Some(UnfinishedCommand::Join) => bail!(Phrase("server-server-unfinished-installation")),
-        None if installation.is_installed() => return check_repeated_setup(&installation, arguments),
+        None if installation.is_installed() => {
+            return installation.check_installed_as_requested(&arguments.requested_settings(arguments.ca.as_deref()));
+        }
         None => installation.clear_interrupted_install()?,
     }
     let archive = arguments.archive_arguments();
@@ -119,11 +123,18 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     }
     let config = installation.write_keys_and_draft_config(&name, &ports, ServerRole::Unit)?;
     let ca = issue_certificates(&mut installation, &config, &cluster_slug, &medium, &phrase)?;
-    installation.write_origin(&arguments.restore_description().unwrap_or_default())?;
+    let requested = arguments.requested_restore();
+    installation.write_origin(&requested.as_ref().map(|restore| restore.flags.to_string()).unwrap_or_default())?;
     installation.claim_data_dir()?;
     match archive.as_ref().zip(sources) {
         Some((archive, sources)) => {
-            restore::restore_node(&config, archive, &sources, arguments.restore_choices(), Output::Text, runtime)?;
+            let choices = arguments.restore_choices();
+            let replayed = restore::restore_node(&config, archive, &sources, choices, Output::Text, runtime)?;
+            installation.write_restore_record(&RestoreRecord {
+                last_change_at: format_rfc3339(replayed.time.millis()).unwrap_or_default(),
+                last_index: replayed.last.index,
+                digests: requested.map(|restore| restore.digests).unwrap_or_default(),
+            })?;
         }
         None => {
             let platform = Platform::default();
@@ -144,19 +155,6 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     runtime.block_on(start_first_server(&installation, &config, &ca, &contexts, residence)).context(NOT_FINISHED)
 }
 
-/// Succeeds if an earlier `setup` has installed what `arguments` ask for.
-fn check_repeated_setup(installation: &Installation<'_>, arguments: &SetupArguments) -> anyhow::Result<()> {
-    // The CA drive is usually locked away by now.
-    let roots = arguments.ca.as_ref().map(|medium| medium.join("ca.crt")).filter(|file| file.exists());
-    // A newer backup can be at the same path, so only the CA that a restore has made shows that it is repeated.
-    let is_repeated = |restore: String| roots.is_some() && installation.has_origin(&restore);
-    let file = installation.file.display();
-    ensure!(arguments.restore_description().is_none_or(is_repeated), text!("server-restore-differs", file));
-    let (cluster, name) = (arguments.cluster.as_ref(), arguments.name.as_ref());
-    let wanted = RequestedSettings { cluster, name, purpose: Some(ServerRole::Unit), roots };
-    installation.check_installed_as_requested(&wanted)
-}
-
 /// Finishes a `setup` that stopped after it had installed the configuration.
 fn resume_setup(
     mut installation: Installation<'_>,
@@ -165,12 +163,12 @@ fn resume_setup(
     contexts: &Path,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
-    let config = installation.resume_unfinished_install()?;
+    let medium = std::path::absolute(arguments.ca.clone().unwrap_or(ca_drive))?;
+    let config = installation.resume_unfinished_install(&arguments.requested_settings(Some(&medium)))?;
     let residence = DataResidence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone())?;
     installation.check_country(&config)?;
     let file = arguments.recovery_file.as_deref().filter(|file| file.exists());
     let phrase = obtain_recovery_key(file, Phrase("server-ca-encrypted-and-needs-recovery"))?;
-    let medium = std::path::absolute(arguments.ca.clone().unwrap_or(ca_drive))?;
     let ca = CertificateAuthority::open_with_passphrase(&medium, Some(Passphrase::new(&phrase.to_text())))?;
     runtime.block_on(start_first_server(&installation, &config, &ca, contexts, residence)).context(NOT_FINISHED)
 }
@@ -227,8 +225,19 @@ impl SetupArguments {
         RestoreChoices { manager: self.manager.as_deref(), mailing, images }
     }
 
-    /// Describes a restore by the flags that decide its result.
-    fn restore_description(&self) -> Option<String> {
+    fn requested_settings(&self, ca_drive: Option<&Path>) -> RequestedSettings<'_> {
+        RequestedSettings {
+            cluster: self.cluster.as_ref(),
+            name: self.name.as_ref(),
+            purpose: Some(ServerRole::Unit),
+            // After an installation, the CA drive is usually locked away.
+            roots: ca_drive.map(|medium| medium.join("ca.crt")).filter(|file| file.exists()),
+            invitation: None,
+            restore: self.requested_restore(),
+        }
+    }
+
+    fn requested_restore(&self) -> Option<RequestedRestore> {
         let Self { restore, at, timeline, accept_loss, erasures, manager, no_mail, images_later, .. } = self;
         let flags = object! {
             restore: &[String] = restore,
@@ -240,7 +249,7 @@ impl SetupArguments {
             no_mail: bool = *no_mail,
             images_later: bool = *images_later,
         };
-        (!restore.is_empty()).then(|| flags.to_string())
+        (!restore.is_empty()).then(|| RequestedRestore { flags, digests: digest_inputs(restore, erasures) })
     }
 
     fn archive_arguments(&self) -> Option<ArchiveArguments> {

@@ -397,17 +397,6 @@ impl Installation<'_> {
         Ok(())
     }
 
-    /// Loads the configuration that an unfinished installation has put in place.
-    pub(super) fn resume_unfinished_install(&mut self) -> Result<Config> {
-        self.take_install_lock()?;
-        self.written.discard();
-        let config = load_config(&self.file)?;
-        let is_as_begun = self.key_store.is_some() || !self.arguments.locking.lock;
-        ensure!(is_as_begun, Phrase("server-installation-began-without-lock"));
-        self.console.print_line(text!("install-resuming", name = config.node.name));
-        Ok(config)
-    }
-
     pub(super) async fn start_node(&self, config: &Config) -> Result<()> {
         if let Some(key_store) = &self.key_store {
             locking::start_unlock_service(key_store, &self.file, self.console).await?;
@@ -429,7 +418,7 @@ impl Installation<'_> {
         WebAppInstallation { config_file: &self.file, is_trial: self.is_trial(), console: self.console }
     }
 
-    fn take_install_lock(&mut self) -> Result<()> {
+    pub(super) fn take_install_lock(&mut self) -> Result<()> {
         let directory = self.file.parent().unwrap_or(Path::new("/"));
         fs::create_dir_all(directory)?;
         let is_free = self.lock.insert(fs::File::open(directory)?).try_lock().is_ok();

@@ -1,11 +1,13 @@
 //! A repeated `setup` or `join`: compares the command line with the node that the server has, and reports that node.
+//! A finished and an unfinished installation pass the same comparison.
 
-use super::installation::{Installation, ServerRole};
+use super::installation::{Installation, ServerRole, UnfinishedCommand};
+use super::restore_record::{RequestedRestore, RestoreRecord};
 use super::service::local_address;
 use crate::common::console::Console;
 use crate::common::console::json_header;
 use crate::common::load_config;
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use plantao_json::object;
 use plantao_net::config::NodePorts;
 use plantao_net::identity::Slug;
@@ -27,21 +29,16 @@ pub(super) struct RequestedSettings<'a> {
     pub(super) purpose: Option<ServerRole>,
     /// A file with the root certificates of the cluster.
     pub(super) roots: Option<PathBuf>,
+    /// The fingerprint of the invitation's key.
+    pub(super) invitation: Option<&'a str>,
+    pub(super) restore: Option<RequestedRestore>,
 }
 
 impl Installation<'_> {
     /// Succeeds if this server runs the node that the command asks for. Writes nothing.
     pub(super) fn check_installed_as_requested(&self, wanted: &RequestedSettings<'_>) -> anyhow::Result<()> {
-        let config = self.installed_config()?;
+        let (config, identity) = self.load_node_as_requested(wanted)?;
         let name = &config.node.name;
-        let identity = load_identity(&config)?;
-        let mut differences = Vec::from_iter(flag_difference("--network", &identity.cluster_name, wanted.cluster));
-        differences.extend(self.differing_flags(&self.file, &config, wanted)?);
-        let certified = names_in_certificate(&fs::read(&config.tls.certificate)?);
-        let lacking = self.arguments.host.iter().skip(1).filter(|host| !certified.contains(host));
-        differences.extend(lacking.map(|host| text!("install-certificate-lacks", host)));
-        let differences = format_differences(&differences);
-        ensure!(differences.is_empty(), text!("server-node-differs", differences, file = self.file.display()));
         TcpStream::connect(local_address(config.listen.admin))
             .with_context(|| text!("server-node-is-stopped", name))?;
         let node = identity.node.get();
@@ -50,8 +47,56 @@ impl Installation<'_> {
         Ok(())
     }
 
+    /// Loads the configuration of an unfinished installation, if that installation is the one that the command asks for.
+    pub(super) fn resume_unfinished_install(&mut self, wanted: &RequestedSettings<'_>) -> anyhow::Result<Config> {
+        self.take_install_lock()?;
+        self.written.discard();
+        let (config, identity) = self.load_node_as_requested(wanted)?;
+        self.console.print_line(text!("install-resuming", name = config.node.name));
+        if let Some(RestoreRecord { last_change_at: time, last_index: index, .. }) = self.read_restore_record() {
+            let cluster_name = identity.cluster_name;
+            self.console.print_line(text!("server-cluster-restored-up-to-change", cluster_name, time, index));
+        }
+        Ok(config)
+    }
+
+    /// Loads this server's node, and fails if the command asks for another one. A difference never removes the node, because
+    /// even the node of an unfinished installation may have accepted writes.
+    fn load_node_as_requested(&self, wanted: &RequestedSettings<'_>) -> anyhow::Result<(Config, NodeIdentity)> {
+        let config = self.installed_config()?;
+        let identity = load_identity(&config)?;
+        let mut differences = Vec::from_iter(flag_difference("--network", &identity.cluster_name, wanted.cluster));
+        differences.extend(self.differing_flags(&self.file, &config, wanted)?);
+        let certified = names_in_certificate(&fs::read(&config.tls.certificate)?);
+        let lacking = self.arguments.host.iter().skip(1).filter(|host| !certified.contains(host));
+        differences.extend(lacking.map(|host| text!("install-certificate-lacks", host)));
+        if wanted.invitation.is_some_and(|fingerprint| !self.has_origin(fingerprint)) {
+            differences.push(text!("install-other-invitation"));
+        }
+        if let Some(restore) = &wanted.restore {
+            let origin = fs::read_to_string(self.origin_file()).unwrap_or_default();
+            differences.extend(restore.differences(&origin, self.read_restore_record().as_ref())?);
+            // A newer backup can be on the same disk, so only the CA that a restore has made shows that it is repeated.
+            if wanted.roots.is_none() {
+                differences.push(text!("install-restore-needs-ca"));
+            }
+        }
+        if differences.is_empty() {
+            return Ok((config, identity));
+        }
+        let (differences, file, name) = (format_differences(&differences), self.file.display(), &config.node.name);
+        bail!(match &self.unfinished {
+            _ if wanted.restore.is_some() => text!("server-restore-differs", differences, file),
+            Some(UnfinishedCommand::Setup { .. }) => text!("server-unfinished-setup-differs", differences),
+            Some(UnfinishedCommand::Join) => text!("server-unfinished-join-differs", differences, name),
+            None => text!("server-node-differs", differences, file),
+        })
+    }
+
     /// Records the invitation or the restore that installs this server. Any other one asks for a new node, even with equal flags.
     pub(super) fn write_origin(&mut self, origin: &str) -> anyhow::Result<()> {
+        // A node that somebody removed by hand may have left its record.
+        let _ = fs::remove_file(self.restore_record_file());
         self.written.add_paths([self.origin_file()])?;
         Ok(write_durably(&self.origin_file(), origin.as_bytes())?)
     }
@@ -62,6 +107,19 @@ impl Installation<'_> {
 
     fn origin_file(&self) -> PathBuf {
         self.file.with_extension("origin")
+    }
+
+    pub(super) fn write_restore_record(&mut self, record: &RestoreRecord) -> anyhow::Result<()> {
+        self.written.add_paths([self.restore_record_file()])?;
+        Ok(write_durably(&self.restore_record_file(), &serde_json::to_vec(record)?)?)
+    }
+
+    fn read_restore_record(&self) -> Option<RestoreRecord> {
+        serde_json::from_slice(&fs::read(self.restore_record_file()).ok()?).ok()
+    }
+
+    fn restore_record_file(&self) -> PathBuf {
+        self.file.with_extension("restored")
     }
 
     /// Loads the configuration, and fails if the node's data is gone.
@@ -106,7 +164,9 @@ impl Installation<'_> {
         if wanted.purpose.is_some_and(|purpose| (purpose == ServerRole::Unit) != is_unit) {
             differences.push(text!("install-other-purpose", is = if is_unit { "unit" } else { "off-site" }));
         }
-        if arguments.locking.explicit_choice().is_some_and(|lock| lock != self.key_store.is_some()) {
+        // The installation of an off-site node ignores `--card-file`.
+        let lock = arguments.locking.explicit_choice().filter(|_| is_unit || arguments.locking.lock);
+        if lock.is_some_and(|lock| lock != self.key_store.is_some()) {
             differences
                 .push(text!("install-other-lock", is = if self.key_store.is_some() { "locked" } else { "open" }));
         }

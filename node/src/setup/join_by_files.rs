@@ -60,16 +60,17 @@ pub(crate) async fn write_join_request(
     let is_ca =
         root_fingerprints(roots.as_bytes()).is_ok_and(|roots| !roots.is_empty()) && !roots.contains("PRIVATE KEY");
     ensure!(is_ca, text!("server-no-root-certificate", file = ca.display()));
-    let wanted = RequestedSettings { name: Some(name), purpose: Some(purpose), roots: Some(ca.clone()), cluster: None };
+    let wanted = RequestedSettings {
+        name: Some(name),
+        purpose: Some(purpose),
+        roots: Some(ca.clone()),
+        ..RequestedSettings::default()
+    };
     if installation.is_installed() {
         return installation.check_installed_as_requested(&wanted);
     }
     if installation.unfinished.is_some() {
-        let differences =
-            installation.differing_flags(&installation.file, &installation.installed_config()?, &wanted)?;
-        let differences = installed::format_differences(&differences);
-        ensure!(differences.is_empty(), text!("server-node-differs", differences, file = installation.file.display()));
-        return join_steps::resume_join(&mut installation, Some(name), &mut None).await;
+        return join_steps::resume_join(&mut installation, &wanted, &mut None).await;
     }
     let is_free = !out.exists() || read_join_file::<ApplyRequest>(out).is_ok();
     ensure!(is_free, text!("install-not-overwritten", file = out.display()));
@@ -156,9 +157,10 @@ pub(crate) async fn apply_join_answer(
                 && joined.cluster_id == own.cluster.as_bytes().as_slice()
         });
         ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.get()));
+        let wanted = RequestedSettings::default();
         return match installation.unfinished {
-            Some(_) => join_steps::resume_join(&mut installation, None, &mut None).await,
-            None => installation.check_installed_as_requested(&RequestedSettings::default()),
+            Some(_) => join_steps::resume_join(&mut installation, &wanted, &mut None).await,
+            None => installation.check_installed_as_requested(&wanted),
         };
     }
     let (config, request) = earlier_request(&mut installation)?;

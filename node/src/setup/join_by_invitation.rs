@@ -40,12 +40,13 @@ pub(super) async fn join_with_invitation(
 ) -> anyhow::Result<()> {
     let console = installation.console;
     installation.holds_peer_port = temporary_relay.is_some();
-    if installation.unfinished.is_some() {
-        return join_steps::resume_join(&mut installation, Some(&invitation.name), temporary_relay).await;
-    }
     let fingerprint = invitation.key_fingerprint()?.to_string();
+    let wanted = RequestedSettings { invitation: Some(fingerprint.as_str()), ..RequestedSettings::default() };
+    if installation.unfinished.is_some() {
+        return join_steps::resume_join(&mut installation, &wanted, temporary_relay).await;
+    }
     if installation.is_installed() && installation.has_origin(&fingerprint) {
-        return installation.check_installed_as_requested(&RequestedSettings::default());
+        return installation.check_installed_as_requested(&wanted);
     }
     installation.clear_interrupted_install()?;
     let tls = match temporary_relay {

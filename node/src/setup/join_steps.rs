@@ -5,11 +5,10 @@
 //! ```
 
 use super::installation::{Installation, NOT_FINISHED, ServerRole, UnfinishedCommand};
-use super::installed::{self, InstallOutcome};
+use super::installed::{self, InstallOutcome, RequestedSettings};
 use super::locking;
 use super::service::check_ports_free;
 use anyhow::{Context as _, ensure};
-use plantao_net::identity::Slug;
 use plantao_net::pki::confirmation_code;
 use plantao_net::time::format_rfc3339;
 use plantao_node_app::app::{Platform, passphrase_cost, read_key_slot_secret};
@@ -88,14 +87,13 @@ pub(super) async fn start_joined_node(
 /// Finishes a join whose configuration is in place. A `temporary_relay` holds the node's port.
 pub(super) async fn resume_join(
     installation: &mut Installation<'_>,
-    wanted: Option<&Slug>,
+    wanted: &RequestedSettings<'_>,
     temporary_relay: &mut Option<TemporaryRelay>,
 ) -> anyhow::Result<()> {
     let is_join = installation.unfinished == Some(UnfinishedCommand::Join);
     ensure!(is_join, Phrase("server-server-unfinished-installation-repeat-plantaod-setup"));
-    let config = installation.resume_unfinished_install()?;
+    let config = installation.resume_unfinished_install(wanted)?;
     let name = &config.node.name;
-    ensure!(wanted.is_none_or(|wanted| wanted.as_str() == name), text!("server-server-joined", name));
     if let Some(temporary_relay) = temporary_relay.take() {
         stop_temporary_relay(temporary_relay, &config).await;
     }

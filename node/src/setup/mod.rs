@@ -5,7 +5,7 @@
 //! ```
 //! A failure before the configuration is in place removes what the command wrote, so the same command can run again.
 //! A later failure leaves the file `plantaod.unfinished`, and the same command then does the remaining steps.
-//! On a server that is installed, the command only compares its flags with the node.
+//! In that case, and on an installed server, the command first compares its flags with the node: see `installed`.
 
 mod change_address;
 mod defaults;
@@ -18,6 +18,7 @@ mod join_by_invitation;
 mod join_steps;
 pub(super) mod locking;
 mod residence;
+mod restore_record;
 mod reverse_connection;
 mod service;
 pub(crate) mod temporary_relay;

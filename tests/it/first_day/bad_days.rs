@@ -58,6 +58,7 @@ fn setup_is_finished_by_repeating_it(site: &mut SimulatedSite) {
     assert!(code == 1 && text.contains("repita este comando") && text.contains(":7443"), "{text}");
     assert!(text.contains("no mesmo disco dos dados") && !text.contains("pronto"), "{text}");
     drop(taken);
+    site.repeat_until("centro", &setup.replace("clinica", "outra"), 1, "--network é “clinica”");
     let mut second = site.spawn("centro", &setup);
     site.web_apps.push(second.word_after("PID").parse().unwrap());
     assert!(second.expect_success().contains("Cluster clinica pronto"));
@@ -82,6 +83,7 @@ fn join_is_finished_by_repeating_it(site: &mut SimulatedSite) {
     let (code, text) = first.wait_for_exit_code();
     assert!(code == 1 && text.contains("repita este comando") && text.contains(":7401"), "{text}");
     drop(taken);
+    site.repeat_until("jardins", &format!("{join} --site outro"), 1, "--site é “jardins”");
     site.run("jardins", "chmod 644 tls/node.key");
     site.repeat_until("jardins", &join, 1, "node.key");
     site.run("jardins", "chmod 600 tls/node.key");

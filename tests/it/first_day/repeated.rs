@@ -84,6 +84,24 @@ fn restore_is_idempotent(site: &mut SimulatedSite) {
         assert_refused(site, "reserva", &other, 1, "nothing was restored");
     }
     assert_refused(site, "centro", &restore.replace("/media/nova", "/media/autoridade"), 1, "nothing was restored");
+    unfinished_restore_continues_only_with_the_same_inputs(site, &restore);
+}
+
+fn unfinished_restore_continues_only_with_the_same_inputs(site: &SimulatedSite, restore: &str) {
+    site.run("reserva", "printf %s /media/nova >plantaod.unfinished");
+    for (other, expected_text) in [
+        (format!("{restore} --at '2020-01-01 08:00'"), "the restore ran with --at “”"),
+        (format!("{restore} --erasures lista"), "--erasures “”, but the command asks for “lista”"),
+        (restore.replace("/media/backup", "/media/outro"), "the restore ran with --restore"),
+        (restore.replace("--name centro", "--name lapa"), "--name is “centro”"),
+    ] {
+        assert_refused(site, "reserva", &other, 1, expected_text);
+    }
+    site.run("reserva", "mv /media/backup/copy.id copy.id && echo other >/media/backup/copy.id");
+    assert_refused(site, "reserva", restore, 1, "another backup disk");
+    site.run("reserva", "mv copy.id /media/backup/copy.id");
+    assert_refused(site, "reserva", restore, 0, "is restored up to its change of");
+    assert_refused(site, "reserva", restore, 0, "Nothing has changed");
 }
 
 fn cli_commands_are_idempotent(site: &SimulatedSite) {
