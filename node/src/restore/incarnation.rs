@@ -22,13 +22,14 @@ use plantao_node_rules::clinic::consents::RevokeConsent;
 use plantao_node_rules::clinic::people;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::ops::backup::{
-    FirstRestoredNode, clear_awaiting_image_restore, disable_mail, mark_awaiting_image_restore, mark_chunks_lost,
-    pause_mail_after_restore, prepare_restore,
+    FirstRestoredNode, carry_over_backup_rows, clear_awaiting_image_restore, disable_mail, mark_awaiting_image_restore,
+    mark_chunks_lost, pause_mail_after_restore, prepare_restore,
 };
+use plantao_node_rules::ops::gateway::carry_over_gateway_rows;
 use plantao_node_rules::ops::upgrade::level;
 use plantao_node_rules::recovery::Recovery;
 use plantao_node_rules::rows::{ConsentRow, prefix};
-use plantao_node_rules::security::{computers, privacy};
+use plantao_node_rules::security::{computers, dpo, privacy};
 use plantao_node_rules::{
     Actor, ActorId, Changes, ChunkId, ClusterTime, Command, ConsentId, Envelope, Interval, LogId, NodeId, Outcome,
     Overlay, PatientId, View, codec, layout, rows,
@@ -73,13 +74,16 @@ struct LaterRevocation {
 }
 
 /// The changes made after the restored time that neither a restore nor an extract may undo.
+///
+/// A kind of row belongs here if its older state would claim a protection that has ended, reopen access, or drop a legal duty.
+/// Withdrawals of notes and files do not belong here, because a restore must be able to undo an attacker's withdrawals.
 #[derive(Default)]
 pub(crate) struct ChangesKeptAcrossRestore {
     /// The oldest comes first.
     revocations: Vec<LaterRevocation>,
     /// The next unused node id. Certificates with lower ids may exist.
     next_node: u64,
-    /// Rows that end access, protect a patient from erasure, or keep an erased patient from reappearing.
+    /// Rows that end access, describe the backups, hold a legal duty, or keep an erased patient from reappearing.
     ended: Changes,
 }
 
@@ -121,6 +125,9 @@ impl ChangesKeptAcrossRestore {
         }
         later.ended.extend(privacy::carry_over_privacy_rows(restored, &newest, newest_at)?);
         later.ended.extend(computers::carry_over_accounts(restored, &newest)?);
+        later.ended.extend(dpo::carry_over_privacy_cases(restored, &newest)?);
+        later.ended.extend(carry_over_backup_rows(restored, &newest)?);
+        later.ended.extend(carry_over_gateway_rows(restored, &newest)?);
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
         Ok(later)

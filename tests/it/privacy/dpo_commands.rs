@@ -84,6 +84,14 @@ impl DpoFixture {
         assert!(self.due_duties().contains(&"residency".to_owned()));
         self.site.run(FIRST, "eval \"$(plantao privacy residency | grep -o 'plantao privacy residency declare.*')\"");
         assert!(!self.due_duties().contains(&"residency".to_owned()));
+
+        // No patient is erased, so no erasure report names the copy.
+        self.site.repeat_until(FIRST, "plantao backup attach roxo --country BR", 0, "");
+        let places = self.json(OPERATOR, "residency")["places"].take();
+        let lost = places.as_array().unwrap().iter().find(|place| place["name"].as_str().unwrap().ends_with("roxo"));
+        let id = &lost.unwrap()["id"].as_str().unwrap()[..8];
+        self.site.run(FIRST, &format!("plantao backup forget {id} && plantao erasure stolen --copy {id} --yes"));
+        self.assert_refused("plantao erasure stolen --copy 00000000 --yes", 7, "PLT-");
     }
 
     fn ten_patients_are_counted_without_their_names(&self) {

@@ -176,7 +176,13 @@ async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Sess
     let place = match (what, text.parse::<u64>(), text.parse::<Id>()) {
         (Phrase("node"), Ok(number), _) => Place::NodeId(number),
         (Phrase("disk"), _, Ok(id)) => Place::CopyId(id.to_wire()),
-        _ => resolve_node_or_copy(what, &text, &fetch_erasure_places(&cluster).await?)?,
+        _ => match resolve_node_or_copy(what, &text, &fetch_erasure_places(&cluster).await?) {
+            // Until a patient is erased, no report names the copy, so the node resolves the id.
+            Err(failure @ Failure::NotFound { what: Phrase("disk"), .. }) => {
+                parse_short_copy_id(&text).ok_or(failure)?
+            }
+            resolved => resolved?,
+        },
     };
     let (action, question) = match disposal {
         Disposal::Destroyed => ("erasure.destroyed", say!(lang, "erasure-ask-destroyed", name = text)),
@@ -187,6 +193,12 @@ async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Sess
         v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: disposal == Disposal::Stolen };
     let written = cluster.declare_destroyed(&session.new_write_header()?, request).await?;
     session.print_list(&view::change_report(lang, action, written.changed))
+}
+
+/// Parses the first eight or more digits of a copy's id.
+fn parse_short_copy_id(text: &str) -> Option<Place> {
+    let start = data_encoding::HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok()?;
+    (4..16).contains(&start.len()).then(|| Place::CopyId(start.into()))
 }
 
 /// Collects nodes and copies from the erasure reports, because only the reports name those that are out of use.

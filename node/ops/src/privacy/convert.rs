@@ -21,6 +21,7 @@ use plantao_node_rules::security::privacy::{
 };
 use plantao_node_rules::{Actor, Command, NodeId, PatientId, View, rows};
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::declare_destroyed_request::Place;
 use plantao_text::Phrase;
 
 /// A reason must fit the number of a lawsuit and a few sentences.
@@ -67,8 +68,25 @@ pub(super) fn release_patient_draft(request: &v1::ReleasePatientRequest) -> ApiR
     Ok(Draft::Plain(Command::ReleasePatient(privacy::ReleasePatient(patient_id("patient_id", &request.patient_id)?))))
 }
 
+/// Returns the start of a copy's id, if the request has only that. Messages show the first four bytes.
+pub(super) fn short_copy_id(request: &v1::DeclareDestroyedRequest) -> Option<Bytes> {
+    match &request.place {
+        Some(Place::CopyId(start)) if (4..16).contains(&start.len()) => Some(start.clone()),
+        _ => None,
+    }
+}
+
+/// Finds the only copy whose id begins with `start`. A client cannot, because only erasure reports list forgotten copies.
+pub(super) async fn resolve_short_copy_id(requests: &Requests, (actor, _): Reading, start: &[u8]) -> ApiResult<Place> {
+    Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
+    let view = &**requests.state();
+    let copies = rows::forgotten_copies(view)?.into_iter().chain(rows::archive_copies(view)?);
+    let mut ids = copies.map(|(id, _)| id).filter(|id| id.as_bytes().starts_with(start));
+    let only = ids.next().filter(|first| ids.all(|id| id == *first));
+    Ok(Place::CopyId(id_to_wire(only.ok_or(Error::NotFound(ObjectKind::Copy))?.as_bytes())))
+}
+
 pub(super) fn declare_destroyed_draft(request: &v1::DeclareDestroyedRequest) -> ApiResult<Draft> {
-    use v1::declare_destroyed_request::Place;
     let holder = match &request.place {
         Some(Place::NodeId(node)) => KeyHolder::Node(NodeId(*node)),
         Some(Place::CopyId(copy)) => KeyHolder::Copy(copy_id("copy_id", copy)?),

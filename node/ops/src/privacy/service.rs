@@ -31,9 +31,16 @@ impl rpc::public::PrivacyService for PrivacyServices {
         confirm_erasure: ConfirmErasureRequest => wire::confirm_erasure_draft;
         cancel_erasure: CancelErasureRequest => wire::cancel_erasure_draft;
         release_patient: ReleasePatientRequest => wire::release_patient_draft;
-        declare_destroyed: DeclareDestroyedRequest => wire::declare_destroyed_draft;
         confirm_rotation: ConfirmRotationRequest => convert_keys::confirm_rotation_draft;
         cancel_rotation: CancelRotationRequest => convert_keys::cancel_rotation_draft;
+    }
+
+    async fn declare_destroyed(&self, mut request: call::DeclareDestroyed) -> Reply<v1::DeclareDestroyedResponse> {
+        if let Some(start) = wire::short_copy_id(request.get_ref()) {
+            let reading = self.begin_default_read(&request).await?;
+            request.get_mut().place = Some(wire::resolve_short_copy_id(self.requests(), reading, &start).await?);
+        }
+        Ok(v1::DeclareDestroyedResponse { outcome: self.write(&request, wire::declare_destroyed_draft).await? })
     }
 
     async fn get_privacy(&self, request: call::GetPrivacy) -> Reply<v1::GetPrivacyResponse> {

@@ -14,8 +14,8 @@ pub use image_wait::{EndImageWait, clear_awaiting_image_restore, mark_awaiting_i
 pub use lost_chunks::{GiveUpChunks, LOST_CHUNKS_MAX, mark_chunks_lost};
 pub use report::{COPY_NAME_BYTES_MAX, CopyCheck, CopyEvent, ReportCopy, TrialRestoreKey, can_record_backup_checks};
 pub use restore::{
-    FirstRestoredNode, REAL_CLUSTER, active_mail_settings, disable_mail, is_mail_held, pause_mail_after_restore,
-    prepare_restore,
+    FirstRestoredNode, REAL_CLUSTER, active_mail_settings, carry_over_backup_rows, disable_mail, is_mail_held,
+    pause_mail_after_restore, prepare_restore,
 };
 pub use restore_marker::{last_restored_at, restore_reason_tag};
 pub use rows::{

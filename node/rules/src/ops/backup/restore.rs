@@ -1,10 +1,12 @@
 //! Adjusts rows restored from an archive, so that one new server can run the whole cluster. This is not a command: no other node
 //! exists yet, and nodes that join get the rows in a snapshot. A `Recovery` follows, which drops all other members.
 
+use super::rows::{DrillRow, archive_copies, archive_copy_row_key};
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View};
-use crate::model::row::{PAGE_ROWS_MAX, ViewResult, delete, put};
+use crate::model::level::{LEVEL_8, level};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, decode, delete, for_each_row, prefix, put};
 use crate::ops::leadership::rows::{handover_row_key, leadership_policy_row_key};
 use crate::ops::members::rows;
 use crate::ops::members::rows::{ClusterRow, LayoutRow, NodeDescription, NodeRow};
@@ -45,6 +47,36 @@ pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstRes
     for key in tokens.chain([rows::desired_role_row_key(node), handover_row_key(), leadership_policy_row_key()]) {
         delete(&mut changes, key);
     }
+    Ok(changes)
+}
+
+/// Copies the newest state of the backup copies, and the results of later drills, into rows that are restored to an earlier time.
+/// So a copy that has since been forgotten, has failed or was plugged in does not count as a good offline backup again.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn carry_over_backup_rows(restored: &dyn View, newest: &dyn View) -> ViewResult<Changes> {
+    let mut changes = Changes::new();
+    // Every restore reaches level 7, so only the fields of level 8 may have to go.
+    let has_level_8 = level(restored)? >= LEVEL_8;
+    let in_use = archive_copies(newest)?;
+    for (copy, _) in archive_copies(restored)? {
+        match in_use.iter().find(|(id, _)| *id == copy).cloned() {
+            Some((_, mut row)) => {
+                row.checks.take_if(|_| !has_level_8);
+                put(&mut changes, archive_copy_row_key(copy), &row);
+            }
+            None => delete(&mut changes, archive_copy_row_key(copy)),
+        }
+    }
+    for_each_row(newest, KeyRange::of_kind(prefix::DRILL), &mut |key, value| {
+        let mut row: DrillRow = decode(key, value)?;
+        if let Some((_, result)) = &mut row.end {
+            result.message.take_if(|_| !has_level_8);
+            put(&mut changes, key.to_vec(), &row);
+        }
+        Ok(())
+    })?;
     Ok(changes)
 }
 

@@ -6,7 +6,9 @@
 
 mod commands;
 pub mod devices;
+mod restore;
 pub mod rows;
 
 pub use commands::{JudgeBrowsers, NoteBrowser, NoteGatewayUse, RenewGateway};
+pub use restore::carry_over_gateway_rows;
 pub use rows::{Browser, BrowserStatus, GatewayConfig, GatewayPorts};

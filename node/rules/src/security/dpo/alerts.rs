@@ -146,7 +146,7 @@ pub struct AlertScanProgress {
     pub waiting: u32,
 }
 
-fn alert_scan_row_key() -> Vec<u8> {
+pub(super) fn alert_scan_row_key() -> Vec<u8> {
     key(prefix::DPO, &[&[2]])
 }
 

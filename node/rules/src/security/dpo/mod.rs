@@ -23,6 +23,7 @@ pub mod cases;
 mod copies;
 mod incidents;
 mod residency;
+mod restore;
 mod reviews;
 pub mod settings;
 
@@ -38,6 +39,7 @@ pub use incidents::{
     ResponsePhase, TEXT_BYTES_MAX, incident_entries,
 };
 pub use residency::{DeclareCountry, Residence, SetTransferBasis, confirmed_holder_country};
+pub use restore::carry_over_privacy_cases;
 pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed_grantees};
 pub use settings::{Holiday, PrivacySettings, SetPrivacySettings, SetStatement, inventory_statement, privacy_settings};
 

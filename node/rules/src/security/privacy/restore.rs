@@ -69,8 +69,8 @@ pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> ViewResult
     Ok(edit.into_changes())
 }
 
-/// Copies privacy state from the archive's `newest` rows into rows that are restored to an earlier time: later holds, the
-/// erasures with their reports, and the stubs that keep imports from bringing an erased patient back.
+/// Copies privacy state from the archive's `newest` rows into rows that are restored to an earlier time: later holds and
+/// objections, the erasures with their reports, and the stubs that keep imports from bringing an erased patient back.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -89,10 +89,12 @@ pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: Clust
         edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));
         Ok(())
     };
-    for_each_row(newest, of_kind(prefix::HOLD), &mut |key, _| {
-        let is_there = patients::patient(restored, PatientId::from_bytes(trailing_id(key)?))?.is_some();
-        if is_there { copy(&mut edit, key.to_vec()) } else { Ok(()) }
-    })?;
+    for prefix in [prefix::HOLD, prefix::OBJECTION] {
+        for_each_row(newest, of_kind(prefix), &mut |key, _| {
+            let is_there = patients::patient(restored, PatientId::from_bytes(trailing_id(key)?))?.is_some();
+            if is_there { copy(&mut edit, key.to_vec()) } else { Ok(()) }
+        })?;
+    }
     for_each_row(newest, of_kind(prefix::ERASURE), &mut |key, value| {
         decode::<ErasureRow>(key, value)?.save(&mut edit)
     })?;

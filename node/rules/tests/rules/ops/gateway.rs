@@ -6,6 +6,7 @@ use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::gateway::rows::{BROWSERS_MAX, browser, browsers, gateway_uses};
 use plantao_node_rules::ops::gateway::{
     BrowserStatus, GatewayConfig, GatewayPorts, JudgeBrowsers, NoteBrowser, NoteGatewayUse, RenewGateway,
+    carry_over_gateway_rows,
 };
 use plantao_node_rules::ops::notices::SensitiveKind;
 use plantao_node_rules::*;
@@ -90,8 +91,11 @@ fn node_removal_suspends_its_browsers_until_a_signed_in_manager_confirms_them() 
     }
     world.send(lift_suspension(1));
     assert!(is_admitted(&mut world, 1));
+    let mut restored = world.clone();
     world.send(revoke_browser(1));
     assert!(!is_admitted(&mut world, 1));
+    restored.rows.write(&carry_over_gateway_rows(&restored.rows, &world.rows).unwrap());
+    assert!(!is_admitted(&mut restored, 1) && is_admitted(&mut restored, 2), "after a restore to an earlier time");
 }
 
 #[test]

@@ -99,6 +99,18 @@ pub(crate) fn provoke_rejections() -> [Rejection; 3] {
 }
 
 #[test]
+fn restore_to_an_earlier_time_keeps_later_cases_and_their_numbers() {
+    let (mut then, mut world) = (clinic(), clinic());
+    let note = add_incident_entry(4, IncidentStep::Note(ResponsePhase::Containment));
+    send_all(&mut world, [open_copy(1, actor(1)), raise_alert(2, 9, START), open_incident(3, None), note]);
+    then.rows.write(&carry_over_privacy_cases(&then.rows, &world.rows).unwrap());
+    assert_eq!(incident_entries(&then.rows, 1).unwrap().len(), 1);
+    assert_eq!(alert_scan(&then.rows).unwrap(), AlertScanProgress { from: 0, waiting: 1 });
+    let next = [open_incident(5, None), open_copy(6, actor(1))];
+    assert_eq!(next.map(|command| then.send(command)), [confirmed(2), confirmed(2)]);
+}
+
+#[test]
 fn only_the_named_clinician_exports_and_only_for_thirty_days() {
     let (mut world, exported) = (clinic(), Command::NoteExported(NoteExported(1)));
     let (named, other) = (signed_in(8, Role::Clinician), signed_in(9, Role::Clinician));

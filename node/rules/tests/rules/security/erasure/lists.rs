@@ -1,6 +1,7 @@
 //! The erasure list: how a restore applies it, and how a running cluster treats a list that it cannot verify.
 
 use super::*;
+use plantao_node_rules::clinic::consents::NoteObjection;
 use std::collections::BTreeMap;
 
 const VERIFIED: bool = true;
@@ -105,6 +106,20 @@ fn restore_records_the_servers_and_copies_that_it_leaves_behind() {
     assert_eq!((left(&after).len(), left(&after)[0].as_str()), (2, "/d"), "the later disk and the later computer");
     after.rows.write(&record_replaced_server(&after.rows, NodeId(1), time(after.now)).unwrap());
     assert_eq!(left(&after).len(), 3, "and the computer that had the number");
+}
+
+#[test]
+fn restore_keeps_a_forgotten_copy_out_of_use_and_an_objection_in_force() {
+    let mut then = clinic();
+    send_all(&mut then, [note_copy(IN_USE)]);
+    let mut world = then.clone();
+    let objection = NoteObjection { patient: patient(1), unit: unit(1) };
+    send_all(&mut world, [note_copy(RETIRED), Command::NoteObjection(objection)]);
+    let (mut after, _) = restore_world(&then, &world);
+    after.rows.write(&ops::backup::carry_over_backup_rows(&then.rows, &world.rows).unwrap());
+    assert!(rows::archive_copies(&after.rows).unwrap().is_empty());
+    assert_eq!(rows::forgotten_copies(&after.rows).unwrap().len(), 1);
+    assert_eq!(after.send(Command::NoteObjection(NoteObjection { patient: patient(1), unit: unit(1) })), unchanged(1));
 }
 
 #[test]
