@@ -180,7 +180,8 @@ impl Consensus {
         }
         if !matches!(response, Err(AppendError::HigherVote(_))) {
             self.heartbeat_delays.record_heartbeat(leader, tokio::time::Instant::now());
-            self.clocks.steady_clock().adopt_from_leader(received_at, leader_steady_ms);
+            let clock_ms = self.time_source.clock.now().millis();
+            self.clocks.steady_clock().adopt_from_leader(received_at, leader_steady_ms, clock_ms);
             if let Some(commit_index) = confirmed_commit {
                 self.quorum_tracker.record_confirmed_commit(commit_index);
             }

@@ -98,9 +98,12 @@ impl SteadyClock {
     }
 
     /// Takes the leader's steady time. `ms` is 0 until the leader has one.
-    pub(crate) fn adopt_from_leader(&self, now: Instant, ms: i64) {
+    ///
+    /// A message can arrive late, and each change of leader would then set cluster time further back. So this node keeps a later
+    /// steady time of its own, as far as its wall clock confirms it.
+    pub(crate) fn adopt_from_leader(&self, now: Instant, ms: i64, clock_ms: i64) {
         if ms != 0 {
-            self.set(now, ms);
+            self.set(now, ms.max(self.to_wire(now).min(clock_ms)));
         }
     }
 
@@ -220,14 +223,25 @@ mod tests {
     #[test]
     fn leaders_steady_time_wins_unless_the_leader_has_none() {
         let (steady, initial_ms) = (SteadyClock::default(), Instant::now());
-        steady.adopt_from_leader(initial_ms, 0);
+        steady.adopt_from_leader(initial_ms, 0, 0);
         steady.adopt_if_unset(initial_ms, 0);
         assert_eq!(steady.to_wire(initial_ms), 0, "older programs tell nothing");
         steady.adopt_if_unset(initial_ms, 1_000);
         steady.adopt_if_unset(initial_ms, 9_000);
         assert_eq!(steady.to_wire(initial_ms + seconds(1)), 2_000);
-        steady.adopt_from_leader(initial_ms, 9_000);
+        steady.adopt_from_leader(initial_ms, 9_000, 0);
         assert_eq!(steady.to_wire(initial_ms), 9_000);
+    }
+
+    #[test]
+    fn late_heartbeat_sets_the_steady_time_back_only_as_far_as_the_wall_clock() {
+        let after_late_heartbeat = |clock_ms| {
+            let (steady, start) = (SteadyClock::default(), Instant::now());
+            steady.adopt_from_leader(start, 1_000, 1_000);
+            steady.adopt_from_leader(start + seconds(60), 1_100, clock_ms);
+            steady.to_wire(start + seconds(60))
+        };
+        assert_eq!([61_000, HOUR_MS, 30_000, 0].map(after_late_heartbeat), [61_000, 61_000, 30_000, 1_100]);
     }
 
     #[test]
