@@ -162,6 +162,25 @@ pub(super) async fn chart_warns_of_an_undone_allergy_until_the_corrected_import(
     assert_eq!(documents.iter().filter(|document| document.contains("penicilina")).count(), 1);
 }
 
+pub(super) async fn undo_withdraws_the_records_that_a_clinician_included(world: &ClinicFixture) {
+    let (software, options) = (world.client_of("centro"), source_options("incluida"));
+    let [manager, clinician] = [MANAGER, CLINICIAN].map(|who| world.cluster.client(who, &["centro"]));
+    let patients = "Código;Nome;Nascimento;Alergias\n1;Olegária Pimenteira;01/02/1970;penicilina\n";
+    let folder = ExportFolder::with(&[("pacientes.csv", patients)]);
+    let wrong = folder.import(&manager, &options).await;
+    assert!(settle_held(&clinician, Approved, open_chart(&software, "Olegária").await.held).await);
+    let patient = patient_id_of(&software, "Olegária").await;
+    let note = world.record_request(plantao_test_harness::clinic::world::random_id(), patient);
+    software.add_record(note).await.unwrap();
+
+    nightly::undo(&software, &wrong).await;
+    assert_eq!(records_and_gaps(&software, "Olegária").await, (2, vec![v1::GapKind::UndoneAllergy]));
+
+    assert_eq!(folder.import(&manager, &options).await.awaiting_clinician, 1);
+    assert!(settle_held(&clinician, Approved, open_chart(&software, "Olegária").await.held).await);
+    assert_eq!(records_and_gaps(&software, "Olegária").await, (3, vec![]));
+}
+
 pub(super) async fn recorded_death_survives_an_export_that_lacks_it(world: &ClinicFixture) {
     let (software, options) =
         (world.client_of("centro"), ImportOptions { is_update: true, ..source_options("obitos") });

@@ -48,6 +48,7 @@ async fn first_and_nightly_imports_work_against_real_nodes() {
     doubts::new_questions_are_deferred_for_a_source_from_the_last_release(&world).await;
     doubts::remapped_allergy_column_is_reported_while_its_records_remain(&world).await;
     doubts::chart_warns_of_an_undone_allergy_until_the_corrected_import(&world).await;
+    doubts::undo_withdraws_the_records_that_a_clinician_included(&world).await;
     doubts::recorded_death_survives_an_export_that_lacks_it(&world).await;
     doubts::a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(&world).await;
     doubts::note_stored_in_its_legacy_form_is_not_rewritten(&world).await;

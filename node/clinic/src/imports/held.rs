@@ -45,7 +45,7 @@ impl Imports<'_> {
         let digest = |it: &PlaintextRecord| self.record_text_keyed_digest(key.patient, &Sha256::digest(&it.document));
         let text = record.as_ref().map(digest).transpose()?;
         if let Some((plain, text)) = record.as_ref().zip(text) {
-            key.item = RecordId::from_bytes(current_import_subject(self.view(), ImportSubject::Record(key.item))?.id());
+            key.item = self.current_record_id(key.item)?;
             match rows::record(self.view(), key.item)? {
                 Some(row)
                     if row.patient == key.patient
@@ -55,7 +55,7 @@ impl Imports<'_> {
                 }
                 Some(row) => {
                     reason = if row.patient == key.patient { HeldReason::OtherVersion } else { reason };
-                    key.item = derive_held_version_id(key.item, text);
+                    key.item = self.current_record_id(derive_held_version_id(key.item, text))?;
                 }
                 None if is_nameless && self.has_equivalent_record(key.patient, plain)? => return Ok(None),
                 None => {}
@@ -78,6 +78,11 @@ impl Imports<'_> {
         let record = record.map(seal).transpose()?;
         let row = HeldItemRow { import, unit, reason, record, is_dismissed: false, text_digest: text };
         Ok(Some(HoldItem { key, row }))
+    }
+
+    /// Returns the id under which an import writes this record. An undo retires an id.
+    fn current_record_id(&self, id: RecordId) -> Result<RecordId> {
+        Ok(RecordId::from_bytes(current_import_subject(self.view(), ImportSubject::Record(id))?.id()))
     }
 
     /// Whether any version of a record satisfies `is_wanted`.
@@ -137,7 +142,7 @@ impl Imports<'_> {
             let row = rows::held_item(self.view(), HeldItemKey { item, ..key })?;
             Ok::<_, Error>(row.is_some_and(|row| row.is_dismissed_for_text(Some(text))))
         };
-        Ok(dismisses(key.item)? || dismisses(derive_held_version_id(key.item, text))?)
+        Ok(dismisses(key.item)? || dismisses(self.current_record_id(derive_held_version_id(key.item, text))?)?)
     }
 
     /// Applies a verdict to held items. Items that are no longer held are skipped.

@@ -70,7 +70,7 @@ impl Records<'_> {
             };
             // After a wrong merge, the denial may be the other person's, and so may an allergy.
             if !allergies.iter().any(ends_it) && !is_separated_since(self.view(), open.row.patient, made_at)? {
-                // A held record has no import mark once a person has approved it, but it keeps the date of its source.
+                // A held record that was approved below format level 8 has no import mark, but it keeps the date of its source.
                 let is_approved = made_at.millis() - authored_at.millis() > LATE_MS
                     && rows::person(self.view(), first.author)?.is_some();
                 standing.push(AllergyDenial {

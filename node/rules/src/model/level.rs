@@ -16,8 +16,8 @@
 //!           expiries follow the time of day; the rows of former levels stay; audit entries share rows; the light seal
 //! level 7   evidence that each node sends about itself, devices, the outside monitor
 //! level 8   members that leave after their files are copied; a manager's link needs more than an operator; open steps end
-//!           with their author's right; failed sign-ins from outside count apart; every command that
-//!           `node/rules/tests/levels.golden` does not list
+//!           with their author's right; failed sign-ins from outside count apart; an approved held record belongs to its
+//!           import; every command that `node/rules/tests/levels.golden` does not list
 //! ```
 
 use crate::base::id::ActorId;

@@ -328,6 +328,13 @@ pub(super) fn compare_sharing_cpf(ours: &PersonIdentity<'_>, theirs: &PersonIden
     let evidence = ours.compare(theirs);
     match evidence.birth {
         Some(false) if !ours.shares_first_name(theirs) => IdentityMatch::Other,
+        // Without a shared id, a changed surname looks like twins under a parent's CPF: "Ana Clara" and "Ana Luísa".
+        Some(true)
+            if evidence.name == Some(NameLikeness::Differs)
+                && !names::has_mistyped_last_name(ours.name(), theirs.name()) =>
+        {
+            IdentityMatch::Perhaps
+        }
         Some(true) => compare_sharing_id(ours, theirs),
         None if evidence.name == Some(NameLikeness::Equal) => IdentityMatch::Same,
         _ => IdentityMatch::Perhaps,

@@ -43,6 +43,8 @@ fn relatives_who_share_a_cpf_are_not_matched() {
         ("José Lima Filho;", IdentityMatch::Perhaps),
         ("José Lima; 1999-09-09", IdentityMatch::Perhaps),
         ("João Lima; 1970-01-01", IdentityMatch::Perhaps),
+        ("José Carlos; 1970-01-01", IdentityMatch::Perhaps),
+        ("José Lima Prado; 1970-01-01", IdentityMatch::Same),
         ("Ana Lima; 2015-03-03", IdentityMatch::Other),
     ] {
         assert_eq!(compare_sharing_cpf(&jose, &identity(&format!("{other}; {CPF}"))), agreement, "{other}");

@@ -4,7 +4,7 @@
 //! ```text
 //! HoldItem ─┬► Cleared     the import has no doubt any more, or is undone
 //!           ├► Dismissed   a clinician says no; the row stays without content, so that no import asks again
-//!           └► Approved    a clinician says yes; the content becomes a record under the item's id
+//!           └► Approved    a clinician says yes; the content becomes a record of the import, under the item's id
 //!
 //! c6 patient[16] | item[16]                            HeldItemRow
 //! c7 list u8 |  source | 00 | item[16] | patient[16]   ImportId: the items that still wait
@@ -18,12 +18,12 @@ use super::rows::{self, load_own_import};
 use crate::base::id::{ImportId, PatientId, RecordId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
-use crate::clinic::records::{AddRecord, check_new_record};
+use crate::clinic::records::check_new_record;
 use crate::clinic::scan::RowId;
 use crate::clinic::{patients, records};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{check_not_nil, require};
-use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, KeyRange, ViewResult, decode, delete, key, prefix, prefix_of, put, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Sealed, Tag};
@@ -148,68 +148,6 @@ impl Rule for HoldItem {
     }
 }
 
-/// The decision on a held item.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-#[cbor(index_only)]
-pub enum HeldVerdict {
-    /// An importer retracts the item.
-    #[n(0)]
-    Cleared,
-    /// The item does not belong in this chart.
-    #[n(1)]
-    Dismissed,
-    /// The item becomes a record.
-    #[n(2)]
-    Approved,
-}
-
-/// Decides a held item. Changes nothing if the item is unknown or already dismissed.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct SettleHeld {
-    #[n(0)]
-    pub key: HeldItemKey,
-    #[n(1)]
-    pub verdict: HeldVerdict,
-}
-
-impl Rule for SettleHeld {
-    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
-        let HeldItemKey { patient, item } = self.key;
-        let right = match self.verdict {
-            HeldVerdict::Cleared => Right::new(Module::Patients, Action::Discard, Object::Patient(patient)),
-            HeldVerdict::Dismissed => Right::new(Module::Records, Action::Withdraw, Object::Patient(patient)),
-            HeldVerdict::Approved => Right::new(Module::Records, Action::Create, Object::Record(item)),
-        };
-        let unit = held_item(view, self.key)?.map(|row| row.unit);
-        Ok(Right { unit, patient: Some(patient), is_for_any_unit: true, ..right })
-    }
-
-    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let Some(row) = held_item(context.view, self.key)?.filter(|row| !row.is_dismissed) else {
-            return Ok(Effects::unchanged(0));
-        };
-        let mut changes = delete_held_item(context.view, self.key)?;
-        match self.verdict {
-            HeldVerdict::Cleared => {}
-            _ if !context.actor.may_see_chart_of(row.unit) => return Err(Rejection::Denied.into()),
-            HeldVerdict::Dismissed => {
-                // A clinician cannot dismiss this reason: only the person who imports can say who has a patient number.
-                require(row.reason != HeldReason::Number, Field::Kind)?;
-                let dismissed = HeldItemRow { record: None, is_dismissed: true, ..row };
-                put(&mut changes, held_item_row_key(self.key), &dismissed);
-            }
-            HeldVerdict::Approved => {
-                let HeldRecord { kind, authored_at, content } =
-                    row.record.ok_or(Rejection::Unknown { what: ObjectKind::Record })?;
-                let HeldItemKey { patient, item } = self.key;
-                let record = AddRecord { record: item, patient, unit: row.unit, kind, authored_at, content };
-                changes.extend(record.decide(context)?.changes);
-            }
-        }
-        Ok(Effects::changed(u32::from(self.verdict == HeldVerdict::Approved), changes))
-    }
-}
-
 impl HeldItemRow {
     /// Whether a clinician has dismissed the item with this text.
     #[must_use]
@@ -253,7 +191,7 @@ fn source_name(view: &dyn View, row: &HeldItemRow) -> ViewResult<String> {
     Ok(rows::import(view, row.import)?.map(|import| import.source).unwrap_or_default())
 }
 
-fn held_item_row_key(HeldItemKey { patient, item }: HeldItemKey) -> Vec<u8> {
+pub(super) fn held_item_row_key(HeldItemKey { patient, item }: HeldItemKey) -> Vec<u8> {
     key(prefix::IMPORT_HELD, &[patient.as_bytes(), item.as_bytes()])
 }
 

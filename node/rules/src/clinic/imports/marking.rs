@@ -49,12 +49,21 @@ pub(crate) struct ImportedCommand<'a> {
 
 impl ImportedCommand<'_> {
     pub(crate) fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        self.decide_if(context, &|row| row.author.id == context.actor.id)
+    }
+
+    /// Decides a write that the import's author has held, and that a clinician approves. The clinician need not be the author.
+    pub(super) fn decide_approved(&self, context: &RuleContext<'_>) -> RuleResult {
+        self.decide_if(context, &|_| true)
+    }
+
+    fn decide_if(&self, context: &RuleContext<'_>, may_write: &dyn Fn(&ImportRow) -> bool) -> RuleResult {
         let context = &RuleContext { import: Some(self.import), ..*context };
         let row = rows::import(context.view, self.import)?.ok_or(Rejection::ImportClosed)?;
         reject_if(row.undone_at.is_some() != (self.action == ImportAction::Undo), Rejection::ImportClosed)?;
         match (self.action, self.targets.as_slice()) {
             (ImportAction::Undo, _) => self.decide_undo(context),
-            (_, [target]) if row.author.id == context.actor.id => self.decide_write(context, row, target),
+            (_, [target]) if may_write(&row) => self.decide_write(context, row, target),
             _ => Err(Rejection::Denied.into()),
         }
     }

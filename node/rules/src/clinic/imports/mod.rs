@@ -19,6 +19,7 @@ pub(crate) mod rows;
 pub(crate) mod source_state;
 pub(crate) mod sources;
 mod undo;
+mod verdict;
 mod versions;
 mod withdrawal;
 
@@ -28,7 +29,7 @@ pub(crate) use labels::copy_erased_label_links;
 pub(crate) use marking::{ImportTarget, ImportedCommand};
 pub(crate) use rows::load_own_import;
 
-pub use held::{HeldVerdict, HoldItem, SettleHeld};
+pub use held::HoldItem;
 pub use labels::{LabelRegistrations, NoteLabel, is_erased_or_hidden, label_registrations};
 pub use lifecycle::{BeginUndo, EVERY_MS_MAX, NoteImport};
 pub use marking::ImportAction;
@@ -36,5 +37,6 @@ pub use origins::{NoteErasedLabel, NoteOrigin, all_label_links, patient_of_label
 pub use rows::{ImportOrigin, ImportSubject, UnversionedMarkDetail};
 pub use source_state::{NoteSource, is_source_name};
 pub use undo::{UndoAction, UndoPlanner, UndoSkipReason};
+pub use verdict::{HeldVerdict, SettleHeld};
 pub use versions::{VersionAndMark, block_version_and_mark, current_import_subject, version_and_mark};
 pub use withdrawal::WithdrawPatient;

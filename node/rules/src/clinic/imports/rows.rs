@@ -30,7 +30,7 @@ pub struct ImportRow {
     /// Whether the import applies corrections.
     #[n(1)]
     pub is_update: bool,
-    /// The actor who announced the import. Nobody else may write in it.
+    /// The actor who announced the import. Nobody else may write in it, except to approve an item that it holds.
     #[n(2)]
     pub author: Actor,
     /// When the import was announced.

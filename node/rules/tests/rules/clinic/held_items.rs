@@ -4,7 +4,7 @@ use crate::clinic::imports::{import_id, import_note};
 use crate::security::erasure::{clinic_at, erase_up_to_key_destruction, send_all, sweep_until_done};
 use crate::world::*;
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
-use plantao_node_rules::clinic::imports::{BeginUndo, HeldVerdict, HoldItem, NoteSource, SettleHeld};
+use plantao_node_rules::clinic::imports::{BeginUndo, HeldVerdict, HoldItem, ImportSubject, NoteSource, SettleHeld};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::rows::{
     HeldItemCategory, HeldItemKey, HeldItemRow, HeldReason, HeldRecord, ImportOmissionCounts, NON_CLINICAL_TITLES_MAX,
@@ -127,6 +127,19 @@ fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
         assert_eq!(world.send(command), unchanged(0));
     }
     assert_eq!(undecided_items(&world), [vec![], vec![]]);
+}
+
+#[test]
+fn from_level_8_on_an_approved_record_belongs_to_its_import() {
+    for (level, expected) in [(7, vec![]), (8, vec![ImportSubject::Record(record(3))])] {
+        let mut world = clinic_at(level);
+        let hold = hold_item(held_key(3, 1), HeldReason::Clinician, Some("iodo"));
+        send_all(&mut world, [Command::NoteImport(import_note(1)), hold]);
+        let approval = settle_item(held_key(3, 1), HeldVerdict::Approved);
+        assert_eq!(world.send_as(actor_with_role(Role::Clinician, Some(1)), approval), confirmed(1));
+        let items = rows::import_items(&world.rows, import_id(1), None, 10).unwrap();
+        assert_eq!(Vec::from_iter(items.iter().map(|item| item.subject)), expected);
+    }
 }
 
 #[test]
