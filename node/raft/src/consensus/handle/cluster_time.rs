@@ -43,7 +43,7 @@ const BEHIND_MIN: Duration = Duration::from_secs(3_600);
 
 /// The state from which one node computes cluster time.
 pub(crate) struct ClusterTimeSource {
-    clock: SharedClock,
+    pub(super) clock: SharedClock,
     /// The last stamp that this node gave an entry.
     stamp_ms: AtomicI64,
     /// The last term in which this node, as leader, waited for the other voters' clocks.
