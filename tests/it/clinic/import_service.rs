@@ -250,7 +250,8 @@ async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(w
         ..Default::default()
     };
     importer.grant_consent(grant).await.unwrap();
-    importer.put_appointment(put_request(random_id(), 0, &booking_of(world, patient, NOON + DAY, ""))).await.unwrap();
+    let booking = random_id();
+    importer.put_appointment(put_request(booking, 0, &booking_of(world, patient, NOON + DAY, ""))).await.unwrap();
     importer.block_time(block_request(&block(world, random_id(), NOON + 2 * DAY))).await.unwrap();
     // A small file goes in one call, and a large one in steps.
     for bytes in [sample_dicom(1, 300), sample_dicom(2, 9 << 20)] {
@@ -277,6 +278,11 @@ async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(w
     let by = Some(wire::find_patients_request::By::Name("Odete".to_owned()));
     assert_eq!(software.find_patients(wire::FindPatientsRequest { read: None, by }).await.unwrap().patients, []);
     assert_eq!(refusal_code(software.add_record(world.record_request(random_id(), patient)).await), 1240);
+    let history = wire::ListAppointmentVersionsRequest { read: None, appointment_id: booking.to_wire() };
+    let at_ms = software.list_appointment_versions(history).await.unwrap().versions.last().unwrap().at_ms;
+    let scope = Some(wire::RestoreScope { appointment_id: booking.to_wire(), ..Default::default() });
+    let plan = software.plan_restore(wire::PlanRestoreRequest { scope, at_ms }).await;
+    assert_eq!(plan.err().and_then(|error| error.code()), Some(1240));
     assert_eq!(refusal_code(importer.add_record(world.record_request(random_id(), world.patients[0])).await), 1830);
 
     let successor = resolve().await;

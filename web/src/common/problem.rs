@@ -109,6 +109,9 @@ impl From<Error> for Problem {
                 "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel e ligue para a TI.",
             ),
             (Error::Invalid(answer), _) => Self::invalid(&Lang::PtBr.say(&answer.text)),
+            (Error::NotFound(_), Some(code)) if code.number == code::PATIENT_WITHDRAWN => {
+                Self::refused(code.description(Lang::PtBr), code.remedy(Lang::PtBr))
+            }
             (Error::NotFound(_), _) => Self::not_found(),
             (Error::Refused(_) | Error::Denied(_), Some(code)) if code.number != code::DENIED => {
                 let is_for_operators = ["plantao", "--"].iter().any(|word| code.remedy(Lang::PtBr).contains(word));

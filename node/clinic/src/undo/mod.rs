@@ -35,7 +35,7 @@ use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access;
 use plantao_node_rules::engine::access::RightScope as Reach;
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::{Actor, ClusterTime, PatientId, rows};
+use plantao_node_rules::{Actor, ClusterTime, PatientId, Rejection, rows};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Names that are read concurrently. Each read waits for its audit entry to be synced, and concurrent entries share one sync.
@@ -91,6 +91,13 @@ impl Undo<'_> {
             return Err(Error::TimeInFuture { now });
         }
         let view = &**self.state();
+        // A plan skips the bookings of withdrawn patients, and an empty plan would mean that this booking is already restored.
+        if let Some(id) = scope.appointment
+            && let Some(row) = rows::appointment(view, id)?
+            && rows::is_withdrawn(view, row.patient)?
+        {
+            return Err(self.rejected(Rejection::PatientWithdrawn));
+        }
         match *scope {
             UndoScope { appointment: Some(id), .. } if rows::appointment(view, id)?.is_none() => {
                 Err(Error::NotFound(ObjectKind::Appointment))

@@ -111,8 +111,7 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
     let plan = req.client.plan_restore(v1::PlanRestoreRequest { scope: scope.clone(), at_ms }).await?;
     check_plan_restores_all(req, &plan, &slot).await?;
     match plan.items.first() {
-        // The booking already matches the target version.
-        None => return Ok(history.now),
+        None => return require_restored(history.now, &then),
         Some(item) if (item.seen_version, item.to_version) != (step.seen_version, step.target_version) => {
             return Err(plan_changed_problem());
         }
@@ -121,9 +120,29 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
     let restore_id = Id::random().map_err(Error::Randomness)?.to_wire();
     let plan_digest = plan.summary.plan_digest;
     let request = ApplyRestoreRequest { scope, at_ms, reason: UNDO_REASON.to_owned(), restore_id, plan_digest };
-    let (_, left) = restore(req, request).await?;
+    let (count, left) = restore(req, request).await?;
     check_plan_restores_all(req, &left, &slot).await?;
+    if count == 0 {
+        return require_restored(BookingHistory::read(req, step.booking.clone(), FRESHEST).await?.now, &then);
+    }
     Ok(v1::AppointmentVersion { version: step.seen_version + 1, ..then })
+}
+
+/// A restore that wrote nothing has succeeded only if the booking already matches the target version.
+fn require_restored(
+    current: v1::AppointmentVersion,
+    target: &v1::AppointmentVersion,
+) -> Result<v1::AppointmentVersion, Problem> {
+    let is_same = current.slot == target.slot
+        && (current.state, current.encaixe, current.confirmed) == (target.state, target.encaixe, target.confirmed)
+        && current.service == target.service;
+    if is_same {
+        return Ok(current);
+    }
+    Err(Problem::conflict(
+        "Não dá para voltar a esta versão",
+        "Nada foi desfeito. Abra o agendamento e veja o histórico.",
+    ))
 }
 
 /// Whether the current version results from this same undo step, as after a double click.
