@@ -8,6 +8,7 @@ use super::{
 };
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Error, Id};
+use plantao_import::{UndoMode, undo_import};
 use plantao_node_local::local_cluster::checks::find_overlaps;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingAction, PendingTopic, ResultState};
 use plantao_test_harness::clinic::world::{ClinicFixture, book_request, random_id, refusal_code};
@@ -249,6 +250,41 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
     let reason = read_record(&centro, &notes[0]).await.unwrap().reason;
     assert!(reason.ends_with("fez sem internet (correção)"), "the text is not the decider's: {reason}");
     assert_nothing_pending(world).await;
+}
+
+pub(super) async fn note_follows_a_patient_whose_import_was_undone_and_repeated(world: &ClinicFixture) {
+    const NAME: &str = "Sandra Importada";
+    let software = world.client_of("centro");
+    let import_patient = async |name: &str| {
+        let id = random_id();
+        let import = Some(wire::Import { id: id.to_wire(), source: "antigo".to_owned(), ..Default::default() });
+        software.note_import(wire::NoteImportRequest { header: None, import }).await.unwrap();
+        let labels = wire::ResolvePatientLabelsRequest { read: Some(LINEARIZABLE), labels: vec!["ficha-7".to_owned()] };
+        let ids = software.resolve_patient_labels(labels).await.unwrap().patient_ids;
+        let patient = Id::from_bytes(ids[0][..].try_into().unwrap());
+        software.for_import(id).register_patient(registration(world, patient, name)).await.unwrap();
+        (id, patient)
+    };
+    let (first, former) = import_patient(NAME).await;
+    cut_off_and_wait(world).await;
+    let note = note_request(world, former, "Alergia a látex");
+    expect_provisional(cut_off_client(world, CLINICIAN).add_record(note).await);
+    undo_import(&software, first, UndoMode::Apply, &|_| {}).await.unwrap();
+    reconnect(world).await;
+    let (clinician, items) = (majority_client(world, CLINICIAN), pending_items(world, CLINICIAN).await);
+
+    // Another person who gets the same number must not get the note.
+    let (second, _) = import_patient("Tereza Trocada").await;
+    assert_eq!(refusal_code(clinician.resolve_pending(apply_request(&items[0])).await), 1240);
+    undo_import(&software, second, UndoMode::Apply, &|_| {}).await.unwrap();
+
+    let (_, patient) = import_patient(NAME).await;
+    assert!(open_chart(world, patient).await.has_pending);
+    assert!(!open_chart(world, world.patients[0]).await.has_pending);
+    clinician.resolve_pending(apply_request(&items[0])).await.unwrap();
+    assert_nothing_pending(world).await;
+    let chart = open_chart(world, patient).await;
+    assert_eq!((chart.has_pending, chart.records.len()), (false, 1));
 }
 
 /// Applying a pending item gives what the item showed: its day, its text in the chart, and the conflicting patient.

@@ -46,6 +46,7 @@ async fn conflicts_become_pending_items() {
     conflicts::check_in_keeps_its_author_when_a_professional_resolves_the_item(&world).await;
     conflicts::committed_move_wins_over_a_provisional_move_and_cancellation(&world).await;
     conflicts::notes_survive_a_patient_who_was_registered_on_both_sides(&world).await;
+    conflicts::note_follows_a_patient_whose_import_was_undone_and_repeated(&world).await;
     conflicts::pending_item_previews_the_result_of_applying_it(&world).await;
     conflicts::corrections_on_both_sides_are_applied_or_discarded(&mut world).await;
     restore::pending_items_and_results_are_restored_from_the_archive(&mut world).await;

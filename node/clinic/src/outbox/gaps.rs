@@ -67,7 +67,10 @@ impl OutboxRequests<'_> {
             for item in &items {
                 let other = item.other_patient.or(self.holder_of_corrected_cpf(item)?);
                 let named = || item.patient.into_iter().chain(other);
+                let is_of_former_registration =
+                    || item.patient.map_or(Ok(false), |former| self.may_be_registered_as(former, &own));
                 match item.topic {
+                    PendingItemTopic::Chart if is_of_former_registration()? => warnings.has_clinical_write = true,
                     _ if !named().any(|id| own.contains(&id)) => {}
                     PendingItemTopic::Chart => warnings.has_clinical_write = true,
                     _ if other.is_some() => warnings.same_cpf.extend(named().filter(|id| !own.contains(id))),

@@ -22,6 +22,7 @@ mod replay;
 mod report;
 mod silent_units;
 mod verdict;
+mod withdrawn;
 
 pub use deliver::deliver_requests;
 pub use gaps::PendingItemChartGaps;

@@ -138,7 +138,7 @@ impl PendingItems<'_> {
         let is_chart = matches!(item.topic, PendingItemTopic::Chart | PendingItemTopic::File);
         if let Some(patient) = item.patient.filter(|_| is_colleague && is_chart)
             && rows::patient(self.view(), patient)?.is_some_and(|row| row.erased_at.is_none())
-            && !self.has_chart_access(&actor, patient)?
+            && !self.has_chart_access(&actor, OutboxRequests::new(self).current_registration(patient)?)?
         {
             return Ok(None);
         }

@@ -153,6 +153,11 @@ impl PendingItems<'_> {
                 let mut drafts: Vec<Draft> =
                     drafts.map(|draft| if is_taken { resolve_id_conflict(item, draft) } else { draft }).collect();
                 drafts.extend(undo_withdrawal_draft(&drafts));
+                for draft in &mut drafts {
+                    if let Draft::Record { patient, .. } | Draft::Consent { patient, .. } = draft {
+                        *patient = OutboxRequests::new(self).current_registration(*patient)?;
+                    }
+                }
                 Ok(drafts)
             }
         }
