@@ -95,6 +95,10 @@ impl UnlockService {
         let mut logged = None;
         dns_cache::load_cache(&DataDir::new(&self.config.node.data_dir).resolved_names_file());
         while self.key_store.exists() && self.key_store.folder.socket().exists() {
+            if self.key_store.has_outdated_copy() {
+                // The node's next request meets the same failure, and reports it as a fault of the lock.
+                let _ = run_possibly_blocking(|| self.key_store.unlocked()?.replace_outdated_copies());
+            }
             let lock_reason =
                 if self.key_store.is_unlocked() { None } else { self.ask_unlock_servers(attempt).await.err() };
             if logged.replace(lock_reason) != Some(lock_reason) {
@@ -181,6 +185,7 @@ impl UnlockService {
                     (*may_hold_old_keys, *had_key_drive) = (true, false);
                     open.save()?;
                 }
+                let fault = open.replace_outdated_copies().err().map(|error| Text::from_display(&error)).or(fault);
                 serde_json::to_value(self.key_store_state(&open, fault.as_ref()))?
             }
         })

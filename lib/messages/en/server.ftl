@@ -462,6 +462,7 @@ server-missing-or-damaged-of-backups = missing or damaged: { $file } of the back
 server-file-of-backup-no-row = a file of a backup has no row
 server-restored-audit-trail-empty = the restored audit trail is empty
 server-only-node-runs-command = only a node runs this command: use `plantao drill run`
+server-key-store-outdated = the key store on the disk is not the current one, so the unlock code may fail after a power cut: free disk space or make { $folder } writable, then check the code with plantaod lock card
 server-key-of-locked-server-lies = a key of this locked server lies on its disk
 server-locking-of-server-not-finished-2 = the locking of this server is not finished
 server-only-node-may-ask = only the node may ask for the unlock servers' secrets

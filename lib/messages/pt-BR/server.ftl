@@ -459,6 +459,7 @@ server-missing-or-damaged-of-backups = ausente ou danificado: { $file } dos back
 server-file-of-backup-no-row = um arquivo de um backup não consta nos dados do cluster
 server-restored-audit-trail-empty = a trilha de auditoria restaurada está vazia
 server-only-node-runs-command = só um nó executa este comando: use `plantao drill run`
+server-key-store-outdated = o arquivo de chaves no disco não é o atual, e o código de desbloqueio pode falhar depois de uma queda de energia: libere espaço no disco ou permita a gravação em { $folder } e confira o código com plantaod lock card
 server-key-of-locked-server-lies = uma chave deste servidor trancado está no disco dele
 server-locking-of-server-not-finished-2 = a tranca deste servidor não foi concluída
 server-only-node-may-ask = só o nó pode pedir os segredos dos servidores de desbloqueio

@@ -6,6 +6,9 @@
 //! /etc/plantao/lock/memory ─────► /run/plantao-keys/open         present while unlocked; decrypts the key store
 //! /etc/plantao/keys/root.key ───► /run/plantao-keys/USER/NAME    one for each stored file
 //! ```
+//! While the key store is unlocked, `open` holds its current version, and the disk only follows. A restored copy of `/etc`
+//! therefore does not bring back a former unlock code or former keys.
+//!
 //! No process holds any state, so the service and the commands may stop at any time. A file lock serialises them. All calls
 //! block.
 
@@ -19,6 +22,7 @@ pub(super) use files::FileOwnership;
 pub(super) use format::{EncryptedKeyStore, KeyStoreContents, LockingStage, UnlockSecret};
 
 use anyhow::{Context as _, ensure};
+use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 use plantao_net::system::key_store::KeyFolder;
 use plantao_node_base::entropy::{SystemEntropy, random};
@@ -46,6 +50,9 @@ struct UnlockMarker {
     id: u64,
     #[cbor(n(1), with = "minicbor::bytes")]
     secret: [u8; 32],
+    /// The current encrypted key store. It is missing until the first use after an unlock.
+    #[n(2)]
+    current: Option<ByteVec>,
 }
 
 /// An unlocked key store. This value holds the file lock, so no other process uses the key store meanwhile.
@@ -115,8 +122,11 @@ impl KeyStore {
         self.marker_file().exists()
     }
 
-    /// Reads the encrypted key store from the disk. A thief could read the same.
+    /// Reads the encrypted key store: from memory while it is unlocked, and otherwise from the disk, as a thief could.
     pub(super) fn read_encrypted(&self) -> anyhow::Result<EncryptedKeyStore> {
+        if let Some(current) = self.current_in_memory() {
+            return EncryptedKeyStore::decode(&current).context(format::DAMAGED);
+        }
         let sound =
             |copy: &&str| EncryptedKeyStore::decode(&read_bounded(&self.directory.join(copy), FILE_BYTES_MAX).ok()?);
         COPY_FILE_NAMES.iter().find_map(sound).context(format::DAMAGED)
@@ -130,8 +140,8 @@ impl KeyStore {
         if !self.is_unlocked() {
             self.create_memory_folder()?;
             contents.files.values().try_for_each(|file| file.write_to_memory(&self.folder))?;
-            let marker = UnlockMarker { id: u64::from_be_bytes(random(&SystemEntropy)), secret: contents.own_secret };
-            write_durably(&self.marker_file(), &minicbor::to_vec(marker)?)?;
+            let id = u64::from_be_bytes(random(&SystemEntropy));
+            self.write_marker(&UnlockMarker { id, secret: contents.own_secret, current: None })?;
         }
         self.open_already_unlocked(guard).map(Some)
     }
@@ -142,10 +152,22 @@ impl KeyStore {
     }
 
     fn open_already_unlocked(&self, guard: File) -> anyhow::Result<UnlockedKeyStore<'_>> {
-        let UnlockMarker { id, secret } = minicbor::decode(&fs::read(self.marker_file()).ok().context(LOCKED)?)?;
+        let UnlockMarker { id, secret, current } = self.read_marker()?;
         let sealed = self.read_encrypted()?;
         let contents = sealed.decrypt_contents(UnlockSecret::Memory(&secret))?.context(format::DAMAGED)?;
+        if current.is_none() {
+            self.write_marker(&UnlockMarker { id, secret, current: Some(sealed.encode().into()) })?;
+        }
         Ok(UnlockedKeyStore { place: self, sealed, contents, unlock_id: id, _guard: guard })
+    }
+
+    /// Whether the key store is unlocked, and a copy on the disk differs from it. Without the file lock, a write in progress counts.
+    pub(super) fn has_outdated_copy(&self) -> bool {
+        self.current_in_memory().is_some_and(|current| {
+            !COPY_FILE_NAMES.iter().all(|copy| {
+                read_bounded(&self.directory.join(copy), FILE_BYTES_MAX).is_ok_and(|bytes| bytes == current)
+            })
+        })
     }
 
     /// Deletes the key store and its files in memory. The unlock service then exits.
@@ -164,6 +186,18 @@ impl KeyStore {
     fn lock_directory(&self) -> std::io::Result<File> {
         let directory = File::open(&self.directory)?;
         directory.lock().map(|()| directory)
+    }
+
+    fn current_in_memory(&self) -> Option<Vec<u8>> {
+        self.read_marker().ok()?.current.map(Vec::from)
+    }
+
+    fn read_marker(&self) -> anyhow::Result<UnlockMarker> {
+        Ok(minicbor::decode(&fs::read(self.marker_file()).ok().context(LOCKED)?)?)
+    }
+
+    fn write_marker(&self, marker: &UnlockMarker) -> anyhow::Result<()> {
+        Ok(write_durably(&self.marker_file(), &minicbor::to_vec(marker)?)?)
     }
 
     fn marker_file(&self) -> PathBuf {
@@ -186,6 +220,19 @@ impl UnlockedKeyStore<'_> {
     pub(super) fn save(&mut self) -> anyhow::Result<()> {
         self.contents.files.values_mut().try_for_each(|file| file.reload_from_memory(&self.place.folder))?;
         self.sealed.encrypt_contents(&self.contents)?;
-        self.place.write(&self.sealed)
+        // The disk comes first, so that a change that could not be written does not become current.
+        self.place.write(&self.sealed)?;
+        let current = Some(self.sealed.encode().into());
+        self.place.write_marker(&UnlockMarker { id: self.unlock_id, secret: self.contents.own_secret, current })
+    }
+
+    /// Writes the key store to the disk if a copy there differs from it, as after a restore of `/etc`.
+    pub(super) fn replace_outdated_copies(&mut self) -> anyhow::Result<()> {
+        if self.place.has_outdated_copy() {
+            let folder = self.place.directory.clone();
+            self.save().with_context(|| text!("server-key-store-outdated", folder = folder.display()))?;
+            tracing::warn!("the key store on the disk was not the current one, and has been replaced");
+        }
+        Ok(())
     }
 }

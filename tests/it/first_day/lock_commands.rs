@@ -56,6 +56,20 @@ fn keys_stay_in_the_key_store(site: &SimulatedSite) {
     assert!(!site.repeat_until("jardins", doctor, 4, "").contains("D39"));
 }
 
+/// Restores an older key store on `jardins`, as a restore of `/etc` does.
+fn restored_key_store_does_not_revive_the_former_code(site: &SimulatedSite) {
+    let code = site.unlock_code_file("jardins").display().to_string();
+    site.run("jardins", &format!("cp lock/box former-box && mv {code} {code}.former"));
+    site.run("jardins", &format!("plantaod lock --new-card --card-file {code}"));
+    site.run("jardins", "cp former-box lock/box && cp former-box lock/box2");
+    site.run("jardins", &format!("plantaod lock card --card-file {code}"));
+    site.repeat_until("jardins", &format!("plantaod lock card --card-file {code}.former --lang en"), 1, "not this");
+
+    // Checking a code saves the key store, so restore it again to see the service act alone.
+    site.run("jardins", "cp former-box lock/box && cp former-box lock/box2");
+    site.repeat_until("jardins", "! cmp -s former-box lock/box && cmp -s lock/box lock/box2", 0, "");
+}
+
 /// Makes the unlock service of `jardins` unreachable. The service then ends by itself.
 fn fault_of_the_lock_shows_in_lock_status(site: &SimulatedSite) {
     let folder = KeyFolder::of_key_file(&site.path("jardins/estetica-sul/jardins.key")).unwrap();
@@ -90,6 +104,7 @@ fn operator_can_lock_a_unit_and_block_its_unlocking_without_a_majority() {
     site.repeat_until(OFFICE, "plantao lock status", 0, "cofre, centro");
     follow_manual(&mut site, &sections_under(LOCK, &["O servidor continua trancado"]));
     keys_stay_in_the_key_store(&site);
+    restored_key_store_does_not_revive_the_former_code(&site);
     fault_of_the_lock_shows_in_lock_status(&site);
 
     site.cut_power("jardins");
