@@ -232,6 +232,13 @@ def check_wrong_web_settings_are_a_fault(site: Site) -> None:
     site.on("jardins", "sed -i '$d' /etc/plantao/web.env")
 
 
+def check_disabled_services_are_faults(site: Site) -> None:
+    site.on("jardins", "systemctl disable plantaod plantao-web")
+    until("both faults", lambda: {"would-not-start", "page-would-not-start"} <= faults(site))
+    site.on("jardins", "systemctl enable plantaod plantao-web")
+    until("a cluster without faults", lambda: not faults(site))
+
+
 def check_no_secret_is_left(site: Site) -> None:
     files = [site.secrets / "recovery-key", *site.secrets.glob("unlock-code-*")]
     secrets = [file.read_text().strip() for file in files]
@@ -268,6 +275,7 @@ def main() -> None:
         check_cluster(site)
         check_no_secret_is_left(site)
         check_wrong_web_settings_are_a_fault(site)
+        check_disabled_services_are_faults(site)
         check_frozen_programs_return(site)
 
         site.wipe("moema")

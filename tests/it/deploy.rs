@@ -224,11 +224,12 @@ fn service_unit_passes_systemd_verify() {
         "LockPersonality=yes",
         "LimitCORE=0",
         "CapabilityBoundingSet=CAP_NET_BIND_SERVICE",
-        // A package must not start a node that was never created.
-        "ConditionPathExists=/var/lib/plantao/identity",
     ] {
         assert!(unit.lines().any(|it| it == line), "the unit lost {line}");
     }
+    // A package must not start a node that was never created, and only the configuration says where the data is.
+    let conditions = Vec::from_iter(unit.lines().filter(|line| line.starts_with("Condition")));
+    assert_eq!(conditions, ["ConditionPathExists=/etc/plantao/plantaod.toml"]);
     assert!(read("deploy/sysusers/plantaod.conf").contains("\nu plantao "));
 }
 

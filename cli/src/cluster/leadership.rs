@@ -148,7 +148,13 @@ async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Res
     let Some(node) = args.node else {
         return policy.change(Change::MaintenanceUntilMs(until_ms), text!("lead-maintained", until), consent).await;
     };
-    let (node_id, node) = find_member(&ClusterStatus::fetch(&policy.cluster).await?, &node)?;
+    let status = ClusterStatus::fetch(&policy.cluster).await?;
+    let (node_id, node) = find_member(&status, &node)?;
+    if status.would_not_start(node_id) && !args.force {
+        let why = text!("lead-would-not-start", node).to_string();
+        let help = Some(text!("lead-see-why-it-would-not-start", node));
+        return Err(Failure::Refused { code: code::NODE_NEEDED, why, help });
+    }
     let change = Change::NodeMaintenance(NodeMaintenance { node_id, until_ms, force: args.force });
     policy.confirm(text!("lead-node-maintained", node, until), &consent)?;
     let (summary, changed) = policy.send(change, consent).await?;

@@ -944,9 +944,9 @@ code-CLOCK_OFF = the node's clock is wrong
     .fix = set that computer's clock (plantao doctor), or choose another node
     .why = its clock differs from the majority's by more than `raft.clock_skew_max`; it would have to hand over again at once.
 
-code-NODE_NEEDED = the others cannot carry on without this node
+code-NODE_NEEDED = the others cannot carry on without this node, or it would not start again
     .fix = repair what plantao status reports; or choose an hour without patients, and add --force
-    .why = while its server is off, no majority would confirm writes, a node would lose its relay, or no unit could open patient data.
+    .why = while its server is off, no majority would confirm writes, a node would lose its relay, or no unit could open patient data. Or the node has found that it would not start again.
     .majority = without { $node }, no majority of the voters would work and reach each other
     .relay = without { $node }, these would lose contact with the cluster: { $others }
     .unit = without { $node }, no unit could open patient data

@@ -3,6 +3,7 @@ process-no-page = no web app uses the node { $node }
 process-last-report = ▲ The { $page } does not answer. These are the last lines that the node got from it.
 process-silent = { $node } does not answer; check its power and its internet link
 process-still-starting = { $node } is still starting, so you can manage it only on its server: journalctl -u plantaod; systemctl restart plantaod plantao-web
+process-not-started-at-boot = systemd would not start { $service } at boot, because it is { $state }; run: systemctl unmask { $service } && systemctl enable { $service }
 process-support-written = The file has no patient data and no secrets. It has the servers' names and addresses.
 process-support-lacks = ▲ The file lacks: { $parts }.
 process-plan = Order: { $names }. The users of a restarted web app have to sign in again.

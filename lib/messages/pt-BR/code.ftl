@@ -956,9 +956,9 @@ code-CLOCK_OFF = o relógio do nó está errado
     .fix = acerte o relógio desse servidor (plantao doctor) ou escolha outro nó
     .why = o relógio dele difere do da maioria em mais que `raft.clock_skew_max`, e ele teria de devolver a liderança logo em seguida.
 
-code-NODE_NEEDED = os outros não conseguem continuar sem este nó
+code-NODE_NEEDED = os outros não conseguem continuar sem este nó, ou ele não iniciaria de novo
     .fix = corrija o que o plantao status aponta; ou escolha um horário sem pacientes e acrescente --force
-    .why = com o servidor dele desligado, faltaria a maioria para confirmar gravações, um nó ficaria sem relay, ou nenhuma unidade abriria os dados de pacientes.
+    .why = com o servidor dele desligado, faltaria a maioria para confirmar gravações, um nó ficaria sem relay, ou nenhuma unidade abriria os dados de pacientes. Ou o nó verificou que não iniciaria de novo.
     .majority = sem { $node }, não sobra uma maioria de votantes que funcionem e se alcancem
     .relay = sem { $node }, estes perdem o contato com o cluster: { $others }
     .unit = sem { $node }, nenhuma unidade consegue abrir os dados de pacientes

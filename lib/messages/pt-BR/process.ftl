@@ -3,6 +3,7 @@ process-no-page = nenhum sistema web usa o nó { $node }
 process-last-report = ▲ O { $page } não responde. Estas são as últimas linhas que o nó recebeu dele.
 process-silent = { $node } não responde; confira a energia e a internet de lá
 process-still-starting = { $node } ainda está iniciando, e só pode ser administrado no próprio servidor: journalctl -u plantaod; systemctl restart plantaod plantao-web
+process-not-started-at-boot = o systemd não iniciaria { $service } no boot, porque o estado dele é { $state }; execute: systemctl unmask { $service } && systemctl enable { $service }
 process-support-written = O arquivo não tem dados de pacientes nem segredos. Ele tem os nomes e os endereços dos servidores.
 process-support-lacks = ▲ Falta no arquivo: { $parts }.
 process-plan = Ordem: { $names }. Quem usa um sistema web reiniciado precisa entrar de novo.

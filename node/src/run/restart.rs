@@ -1,6 +1,7 @@
 //! Checks that a running node would start again: regularly, and before it obeys an order to restart. If the node did not come back,
 //! somebody would have to travel to it. The check, or *rehearsal*, runs the installed program with `--check`.
 
+use super::boot;
 use crate::common::ConfigArguments;
 use plantao_net::system::process::program;
 use plantao_net::system::process::program::StartCheckStatus;
@@ -34,7 +35,9 @@ pub(super) async fn wait_for_safe_restart_order(
             check_new_ports_free(&listen_addresses(running), &listen_addresses(&next))
         };
         let check_result = program::check_program_would_start(&BTreeMap::new()).await.and_then(check_next_ports);
-        if let Some(why) = start_check.record_result(&check_result) {
+        // An ordered restart keeps the process, so it does not depend on what systemd does at boot.
+        let boot_result = check_result.clone().and(boot::check_starts_at_boot(running).await);
+        if let Some(why) = start_check.record_result(&boot_result) {
             warn!(why, "this node would not start again");
         }
         // Do not restart if the operator has disconnected, because nobody would watch the node come back.

@@ -125,6 +125,7 @@ fn voter_with_an_invalid_config_does_not_count_toward_fault_tolerance() {
     site.repeat_until(OFFICE, "plantao status --check", 4, "cofre: funciona agora, mas não iniciaria de novo");
     wait_for_claim(&site, "spare", &["fails"]);
     site.repeat_until(OFFICE, "plantao logs cofre", 0, "medum");
+    site.repeat_until(OFFICE, "! plantao maintenance start cofre --until 10m --reason kernel --yes 2>&1", 0, "de novo");
     site.run("cofre", "cp kept plantaod.toml");
     wait_for_claim(&site, "spare", &["holds"]);
 }

@@ -58,6 +58,11 @@ impl ClusterStatus {
         self.claims.iter().any(|claim| claim.node_id == node_id && claim.cause == "SLOW_DISK")
     }
 
+    /// Whether the node has found that it would not start again.
+    pub(crate) fn would_not_start(&self, node_id: u64) -> bool {
+        self.claims.iter().any(|claim| claim.node_id == node_id && claim.cause == "WOULD_NOT_START")
+    }
+
     /// A node of version 0.4.0 reports the cause of a claim only in that claim.
     pub(crate) fn has_alarm(&self) -> bool {
         self.claims.iter().any(|claim| claim.weight() == Weight::Alarm)
