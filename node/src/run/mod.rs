@@ -1,6 +1,5 @@
 //! Runs the node, and checks that it runs or would start: `plantaod run`, `probe` and `check-config`.
 
-mod boot;
 pub mod check_config;
 pub mod daemon;
 mod late_resources;

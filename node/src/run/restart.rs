@@ -1,10 +1,10 @@
 //! Checks that a running node would start again: regularly, and before it obeys an order to restart. If the node did not come back,
 //! somebody would have to travel to it. The check, or *rehearsal*, runs the installed program with `--check`.
 
-use super::boot;
 use crate::common::ConfigArguments;
-use plantao_net::system::process::program;
+use plantao_net::system::key_store::KeyFolder;
 use plantao_net::system::process::program::StartCheckStatus;
+use plantao_net::system::process::{boot, program};
 use plantao_node_app::config::Config;
 use plantao_node_base::work::blocking;
 use plantao_node_ops::processes::control::RestartOrder;
@@ -15,6 +15,9 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
 use tracing::warn;
+
+/// A locked server gets its keys from these services.
+const LOCK_SERVICES: [&str; 2] = ["plantao-unlock.service", "plantao-keys.service"];
 
 /// Keeps `start_check` current, and returns after the first restart order that the node can safely obey.
 pub(super) async fn wait_for_safe_restart_order(
@@ -36,7 +39,8 @@ pub(super) async fn wait_for_safe_restart_order(
         };
         let check_result = program::check_program_would_start(&BTreeMap::new()).await.and_then(check_next_ports);
         // An ordered restart keeps the process, so it does not depend on what systemd does at boot.
-        let boot_result = check_result.clone().and(boot::check_starts_at_boot(running).await);
+        let lock_services = KeyFolder::of_key_file(&running.tls.key).map_or(&[][..], |_| &LOCK_SERVICES);
+        let boot_result = check_result.clone().and(boot::check_starts_at_boot("plantaod.service", lock_services).await);
         if let Some(why) = start_check.record_result(&boot_result) {
             warn!(why, "this node would not start again");
         }

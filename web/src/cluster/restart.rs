@@ -5,13 +5,13 @@ use crate::cluster::{monitor, saved_time};
 use crate::server::listener;
 use crate::server::options::Options;
 use plantao_net::pki::BrowserCertificates;
+use plantao_net::system::process::boot;
 use plantao_net::system::process::program::StartCheckStatus;
 use plantao_net::system::process::{program, recent_log};
 use plantao_proto::public::v1::ReportProcessRequest;
 use plantao_text::{Text, text};
 use std::collections::BTreeMap;
 use std::time::Duration;
-use tokio::process::Command;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
@@ -38,28 +38,13 @@ async fn keep_testing_next_start(start_check: &StartCheckStatus, mut changes: wa
     loop {
         let _ = timeout(start_check.check_interval(), changes.changed()).await;
         let variables = changes.borrow_and_update().clone();
-        let result = program::check_program_would_start(&variables).await.and(check_starts_at_boot().await);
+        let result = program::check_program_would_start(&variables)
+            .await
+            .and(boot::check_starts_at_boot("plantao-web.service", &[]).await);
         if let Some(why) = start_check.record_result(&result) {
             crate::log(format_args!("warning: this web app would not start again: {why}"));
         }
     }
-}
-
-/// Fails if this process is the package's service, and systemd would not start it at the next boot.
-async fn check_starts_at_boot() -> Result<(), String> {
-    let service = "plantao-web.service";
-    let control_groups = tokio::fs::read_to_string("/proc/self/cgroup").await.unwrap_or_default();
-    if !control_groups.contains(&format!(":/system.slice/{service}\n")) {
-        return Ok(());
-    }
-    // With `--root`, the command reads the links itself and needs no D-Bus.
-    let running = Command::new("systemctl").args(["--root=/", "is-enabled", service]).kill_on_drop(true).output();
-    let Ok(Ok(output)) = timeout(program::REHEARSAL_TIME_MAX, running).await else { return Ok(()) };
-    let state = String::from_utf8_lossy(&output.stdout).trim().to_owned();
-    if matches!(state.as_str(), "disabled" | "enabled-runtime" | "masked") {
-        return Err(text!("process-not-started-at-boot", service, state).english());
-    }
-    Ok(())
 }
 
 async fn report_to_node(app: &App, start_check: &StartCheckStatus, changes: &watch::Sender<EnvChanges>) {
