@@ -118,7 +118,7 @@ for (const resource of [
   patient("Eva", "Luz", { photo: [attached("DIAS^RUI  ")] }),
   bundle("transaction", [entry(examReport(fullUrl, "DIAS^RUI  ")), entry(patient("Eva", "Luz"), { fullUrl })]),
 ]) {
-  const refusal = await app.expect(422, "POST", resource.entry ? "" : resource.resourceType, resource);
+  const refusal = await app.expect(422, "POST", "entry" in resource ? "" : resource.resourceType, resource);
   assert.equal(refusal.issue[0].details.coding[0].code, "PLT-9122", resource.resourceType);
 }
 await app.put({ ...ownReport, status: "entered-in-error", presentedForm: [attached("DIAS^RUI  ")] });

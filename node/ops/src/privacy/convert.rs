@@ -77,13 +77,14 @@ pub(super) fn short_copy_id(request: &v1::DeclareDestroyedRequest) -> Option<Byt
 }
 
 /// Finds the only copy whose id begins with `start`. A client cannot, because only erasure reports list forgotten copies.
+/// Without such a copy, returns an id that no copy has, because a write is refused by its rule.
 pub(super) async fn resolve_short_copy_id(requests: &Requests, (actor, _): Reading, start: &[u8]) -> ApiResult<Place> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     let copies = rows::forgotten_copies(view)?.into_iter().chain(rows::archive_copies(view)?);
     let mut ids = copies.map(|(id, _)| id).filter(|id| id.as_bytes().starts_with(start));
     let only = ids.next().filter(|first| ids.all(|id| id == *first));
-    Ok(Place::CopyId(id_to_wire(only.ok_or(Error::NotFound(ObjectKind::Copy))?.as_bytes())))
+    Ok(Place::CopyId(id_to_wire(only.as_ref().map_or(&[u8::MAX; 16], |id| id.as_bytes()))))
 }
 
 pub(super) fn declare_destroyed_draft(request: &v1::DeclareDestroyedRequest) -> ApiResult<Draft> {
